@@ -1,6 +1,7 @@
-// What a latency report says first, in the terminal and on its page: how long a visitor waits, with and without Meridian.
-// A page is a visit's first request, so that series is compared with the origin. The warm series is the best case, and
-// stands in only if no first request was sent. Every place that is slower is named, because a median hides it.
+// The headline of a latency report, in the terminal and on its page: how long a visitor waits, with and without
+// Meridian. It compares the `first` series with the origin, because a page is a visit's first request. The `warm`
+// series is the best case, and is used only if there is no `first`. Every place that is slower with Meridian is named,
+// because a median would hide it.
 
 import { millis } from "../../config/runtime/units.ts";
 import type { LatencyReport, PlaceReport } from "./report.ts";
@@ -16,7 +17,7 @@ export function headlineOf(report: LatencyReport): string[] {
   const kind = report.places.some(({ series }) => series.first) ? "first" : "warm";
   const measured = report.places.filter(({ series }) => series[kind]?.timeToFirstByte);
   const compared = measured.filter(({ series }) => series.direct?.timeToFirstByte);
-  // Medians of different places cannot be compared.
+  // Both medians must cover the same places, so prefer those where the origin was measured too.
   const places = compared.length > 0 ? compared : measured;
   const [wait, direct, warm] = ([kind, "direct", "warm"] as const).map((one) => middleOf({ ...report, places }, one));
   if (wait === undefined) return [];

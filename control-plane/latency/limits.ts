@@ -7,7 +7,10 @@ export const LATENCY_LIMITS = {
   latencyPlaces: 64,
   /** Counted probes for each place and kind: at 100 ms each this is a quarter of an hour for one series. */
   latencySamples: 10_000,
-  /** Visits from each place: the fewest that a comparison can evaluate. Each round of them waits for a pause. */
+  /**
+   * The most `first` probes from each place. It is the fewest that a comparison can evaluate, since each round of them
+   * needs a pause.
+   */
   latencyVisits: 12,
   /** How long a probe waits for a response's head, and for the next part of its body. */
   probeTimeoutMillis: 60_000,

@@ -1,6 +1,7 @@
-// Executes a plan of probes: several at a time, each after the response to another one, or at a fixed rate (`load.ts`).
-// If edges have copies, visits follow: only a pause shows what a request costs without a lease.
-// It decides neither the order (`plan.ts`) nor what the responses mean (`observation.ts`, `summary.ts`, `notes.ts`).
+// Executes a plan of probes (timed requests), either with a fixed concurrency or at a fixed rate (`load.ts`). If edges
+// have copies, `first` probes follow. Each round of those waits until the edge's lease has expired, like a new visit.
+// This file decides neither the order (`plan.ts`) nor what the responses mean (`observation.ts`, `summary.ts`,
+// `notes.ts`).
 
 import { randomBytes } from "node:crypto";
 import { cpus } from "node:os";
@@ -21,40 +22,40 @@ import { Collector } from "./summary.ts";
 /** The pause before each round of visits: longer than an edge's default lease. */
 const VISIT_PAUSE_MILLIS = 1_100;
 /**
- * For a fixed rate there are as many connections as requests in this time, so that a response may take as long before
- * it holds up another request, and so that servers do not close them as idle.
+ * At a fixed rate, one connection is opened for each request in this many seconds. A response may then take that long
+ * without delaying another request, and no connection idles until the server closes it.
  */
 const LATENCY_CONNECTION_SECONDS = 2;
-/** Connections for a fixed rate: more would be a test of how many the server accepts. */
+/** The most connections at a fixed rate. More would only test how many the server accepts. */
 const LATENCY_CONNECTIONS = 256;
 
 export interface MeasureOptions {
   /** Scheme, host and port of the CDN. */
   readonly origin: string;
-  /** The same for the origin, without the CDN. */
+  /** Scheme, host and port of the origin server, to measure it without the CDN. */
   readonly directOrigin?: string;
   /** The `Host` for the CDN, if not that of `origin`. */
   readonly host?: string | undefined;
   /** Path with optional query. */
   readonly path: string;
   readonly places: readonly ProbePlace[];
-  /** `placed`: requests name a place; `here`: `places` has only `HERE`. */
+  /**
+   * `placed`: each request names its place in `Meridian-From`. `here`: the CDN uses this machine's address, and
+   * `places` has only `HERE`.
+   */
   readonly clients: "placed" | "here";
   readonly samples: number;
   /** Concurrent probes. More finish sooner but distort the measurement. Ignored with `perSecond`. */
   readonly concurrency: number;
-  /**
-   * Requests a second over all places and kinds, however long their responses take, instead of the next one after each
-   * response.
-   */
+  /** A fixed rate of requests, over all places and kinds. Without it, each request waits for an earlier response. */
   readonly perSecond?: number;
-  /** For the fixed rate and for the pauses between visits; the process's by default. */
+  /** The clock that times the fixed rate and the pauses; the process's by default. */
   readonly clock?: LoadClock;
   /** Called after every probe, including those of round 0. The total grows if visits follow. */
   readonly onProgress: (done: number, total: number) => void;
 }
 
-/** Measures. Failed probes are part of the report; it never rejects for them. */
+/** Runs the measurement. Failed probes appear in the report and never cause a rejection. */
 export async function measure(options: MeasureOptions): Promise<LatencyReport> {
   const { origin, directOrigin, host, path, perSecond, clock = processClock() } = options;
   const kinds: ProbeKind[] = directOrigin === undefined ? ["cold", "warm"] : ["cold", "warm", "direct"];
@@ -80,8 +81,8 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
   const make = async (probe: Probe, dueAt?: Millis): Promise<void> => {
     const { target, headers } = requestOf(probe, run, options);
     const result = await (probe.kind === "direct" ? direct : cdn).lend(async (connection) => {
-      // Otherwise the speed of the rounds would decide whether the edge still has a lease. Another connection may reach
-      // another isolate, which has its own.
+      // Send an uncounted request first, so that the edge has a lease however slow the rounds are. Use the same
+      // connection, since another may reach an isolate without that lease.
       if (probe.kind === "warm" && perSecond === undefined) await connection.probe(target, headers);
       return connection.probe(target, headers, dueAt);
     });
@@ -97,7 +98,7 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
       await inLanes(round, concurrency, make);
     }
   } else {
-    // Every connection is opened before the first counted request, since the others are measured on open ones.
+    // Open all connections first, so that no counted request includes connecting.
     await Promise.all([...toCdn, ...toOrigin].map((connection) => connection.probe(path, { ...MEASURING_HEADERS })));
     await inLanes(
       plan.filter(({ round }) => round === 0),
@@ -154,7 +155,7 @@ function requestOf(
   };
 }
 
-/** Makes the probes in their order, so many at a time. */
+/** Sends the probes in order, `lanes` at a time. */
 async function inLanes(plan: readonly Probe[], lanes: number, make: (probe: Probe) => Promise<void>): Promise<void> {
   let next = 0;
   const lane = async (): Promise<void> => {
@@ -164,9 +165,8 @@ async function inLanes(plan: readonly Probe[], lanes: number, make: (probe: Prob
 }
 
 /**
- * The result returns the share of this machine's processor time that any process has used since this call: 0 to 1. A
- * local run shares the processors with the prober, and a busy machine makes every response late, so a comparison must
- * know it.
+ * Returns a function that reports the share of this machine's processor time used since this call, 0 to 1. Comparisons
+ * need it: a local run shares the processors with the prober, and a busy machine delays every response.
  */
 function watchProcessors(): () => number {
   const before = processorTimes();

@@ -1,6 +1,5 @@
-// What a client's first request takes, phase by phase, over a connection of its own: name lookup, TCP, TLS, first byte,
-// last byte. Node's sockets report each phase. The probes of the table use open connections, so they contain none of
-// the first three.
+// Measures the phases of a request over a new connection: name lookup, TCP, TLS, first byte, last byte. Node's sockets
+// report each phase. The other probes use open connections, so their times lack the first three.
 
 import http from "node:http";
 import https from "node:https";
@@ -28,7 +27,7 @@ export async function measureNewConnections(
   const all: PhaseTimes[] = [];
   for (let made = 0; made < NEW_CONNECTIONS; made++) {
     const times = await connectOnce(url, headers);
-    // Whatever fails here fails for the table's probes too, which report it.
+    // No need to report the failure: the other probes meet it too, and report it.
     if (times === undefined) break;
     all.push(times);
   }

@@ -13,7 +13,7 @@ export interface ProbePlace {
   readonly from?: string;
   readonly name: string;
   readonly place?: Coordinates;
-  /** The local run's origin that serves the measured URL here, and the path that it gets if the route rewrites it. */
+  /** In a local run, the origin that serves the measured URL for this place, and the path if the route rewrites it. */
   readonly origin?: { readonly name: string; readonly path?: string | undefined };
 }
 
@@ -51,7 +51,7 @@ export type PlaceList =
 
 const PART = /[+-]?\d+(?:\.\d+)?\s*,\s*[+-]?\d+(?:\.\d+)?|[^,;\s]+/g;
 
-/** Words of the longest name of a country: South Georgia and South Sandwich Islands. */
+/** The number of words in the longest country name: South Georgia and South Sandwich Islands. */
 const NAME_WORDS = 6;
 
 /**
@@ -85,12 +85,12 @@ function* partsOf(text: string): Iterable<string> {
 }
 
 /**
- * Why a text is no place, and what to give instead. An option that takes only countries passes `countryForms`, which
- * says how to write one. Its hints then name no point.
+ * The error message for a text that is not a place, with a hint. An option that takes only countries passes
+ * `countryForms`, which says how to write one. The hint then suggests no coordinates.
  */
 export function whyNoPlace(text: string, countryForms?: string): string {
   if (isRegionId(text)) return `${quoted(text)} is a region: ${regionHint(text, countryForms)}`;
-  // A point is refused only for its range, as when latitude and longitude are swapped.
+  // Well-formed coordinates are refused only if they are out of range, as when latitude and longitude are swapped.
   const from = parseMeridianFrom(text);
   if (from.kind === "invalid" && /^l(?:at|ong)itude /.test(from.detail)) return `${quoted(text)}: ${from.detail}`;
   const hint = countryForms === undefined ? cityHint(text) : countryHint(text);
@@ -98,7 +98,10 @@ export function whyNoPlace(text: string, countryForms?: string): string {
   return `${quoted(text)} is not a known place: ${hint ?? `give ${forms}`}`;
 }
 
-/** What to give instead of a region, as a clause: its default city's country, unless another region serves that. */
+/**
+ * A hint for a user who gave a region as a place. It suggests the country of the region's default city, or the city's
+ * coordinates if another region serves that country.
+ */
 function regionHint(region: RegionId, countryForms: string | undefined): string {
   const { name } = PLACE_OF_REGION[region];
   const point = pointOfCity(name);

@@ -65,7 +65,10 @@ export interface ConnectionPhases {
 export interface PlaceReport extends ProbePlace {
   /** The region that served most of its probes through the CDN. */
   readonly region?: string;
-  /** `direct` is absent if the origin was not measured; `first` at a fixed rate, or if no edge had a copy. */
+  /**
+   * The results by kind of probe. `direct` is absent if the origin was not measured. `first` is absent at a fixed rate,
+   * or if no edge had a copy.
+   */
   readonly series: Readonly<Partial<Record<ProbeKind, Series>>>;
 }
 
@@ -83,7 +86,7 @@ export interface LatencyReport {
   readonly perSecond?: number;
   /** The share of this machine's processors that was in use meanwhile, by any process: 0 to 1. */
   readonly machineBusy: number;
-  /** From this machine to `url`. Absent if no connection could be opened. */
+  /** The phases of a new connection from this machine to `url`. Absent if none could be opened. */
   readonly newConnection?: ConnectionPhases;
   /**
    * `placed`: each probe named its place; `here`: all came from this machine's own address; `globalping`: they came

@@ -14,7 +14,7 @@ import { PLACE_OF_REGION, type ProbePlace } from "./places.ts";
 export const defaultPlaces = (run: RunRecord | undefined): ProbePlace[] =>
   REGION_IDS.filter((id) => run === undefined || run.regions[id] !== undefined).map((id) => PLACE_OF_REGION[id]);
 
-/** Explanations that are requested at once. Each waits for all regions. */
+/** The most concurrent `explain` calls to the control API. Each waits for all regions. */
 const CONCURRENT_EXPLANATIONS = 6;
 
 /** A place, and how the measured URL is served there, if the control API has said so. */
@@ -36,7 +36,7 @@ export async function explainPlaces(
     if (result.kind === "failed") return { place };
     const { source, coordinates } = result.value.client;
     const located = source === "region" ? place : { place: coordinates, ...place };
-    // The control API may belong to another CDN than the one that is measured.
+    // Keep only the coordinates: the control API may belong to another CDN than the measured one.
     return target === "other" ? { place: located } : { place: located, served: result.value };
   };
   const explained: ExplainedPlace[] = [];
@@ -45,7 +45,7 @@ export async function explainPlaces(
   return explained;
 }
 
-/** Whether Meridian refuses or redirects a place's visitors, and may serve those of another country. */
+/** Whether Meridian refuses or redirects a place's visitors, and a rule by country may be the reason. */
 export const isTurnedAway = ({ served }: ExplainedPlace): boolean =>
   served?.edgeAnswer !== undefined && served.byCountry?.some((rule) => rule !== "key") === true;
 
@@ -85,7 +85,10 @@ export function notesOnOrigin(run: RunRecord | undefined): string[] {
   return notes;
 }
 
-/** The places that a configuration file lacks, unless `notesOnOrigin` reports that. None if the file is unusable. */
+/**
+ * Notes on origins that have no `place` in the configuration file, unless `notesOnOrigin` reports that. None if the
+ * file is unusable.
+ */
 export async function notesOnPlaces(file: string, run: RunRecord | undefined): Promise<string[]> {
   if (run?.distantOrigin?.assumedIn !== undefined) return [];
   const loaded = await loadConfiguration(file);

@@ -24,25 +24,25 @@ export type ProbeResult =
   | ProbeFailure;
 
 /**
- * Only a response with a 2xx status counts as a success: the time of an error page or a redirect says nothing about the
- * site.
+ * A failed probe. Any status other than 2xx is a failure, because the time of an error page or a redirect says nothing
+ * about the site.
  */
 export interface ProbeFailure {
   readonly kind: "failed";
   readonly reason: string;
   /** Set if there was no response. */
   readonly error?: ConnectionError;
-  /** Set if there was a response with another status. */
+  /** Set if there was a response whose status was not 2xx. */
   readonly status?: number;
   /** The target of a redirect, as the response has it. */
   readonly location?: string;
-  /** Set if the response is Cloudflare's page for a limit. */
+  /** Set if the response is Cloudflare's error page for an exceeded limit of the plan. */
   readonly limit?: PlanLimit;
 }
 
 interface LatencyCounters {
   errors: number;
-  /** In milliseconds, in the order of the responses. */
+  /** The times to first byte, in the order of the responses. */
   readonly times: Millis[];
   readonly lastByte: Millis[];
   readonly timings: Map<string, Millis[]>;

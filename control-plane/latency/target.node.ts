@@ -1,5 +1,5 @@
-// Looks at a target before it is measured: whether it responds at all, and whether it accepts a place from the client.
-// A target that does not respond usefully is reported with its reason, instead of a table without times.
+// Checks a CDN before it is measured: whether it responds, and whether it honours the place in `Meridian-From`. If it
+// is unusable, the user gets the reason instead of a table without times.
 
 import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
@@ -23,8 +23,8 @@ export type MeasurementTarget =
 const FAR_APART = ["35.68,139.69", "-26.2,28.05", "39.04,-77.49"];
 
 /**
- * Probes `path` from three places and from `places`. If they are served from different regions, or only some are
- * refused, the deployment accepts places. Otherwise one with a single region counts as `here`.
+ * Requests `path` as if from three distant places and from `places`. The result is `placed` if different regions serve
+ * them, or only some get a 403. So a deployment with one region usually counts as `here`.
  */
 export async function inspectTarget(
   origin: string,

@@ -7,7 +7,7 @@ import { hitShare } from "./notes.ts";
 import type { ProbeKind } from "./plan.ts";
 import type { LatencyReport, Series } from "./report.ts";
 
-/** Stands beside all times of a local run. */
+/** The caveat shown with the times of a local run. */
 export const EMULATED = "Distances are emulated on this machine, unless the run has --no-delay.";
 
 /** Safe as text and as a quoted attribute's value. */
@@ -31,7 +31,7 @@ export function formatHits(kind: ProbeKind, series: Series): string {
 export const formatSources = ({ hitsFrom }: Series): string =>
   HIT_SOURCES.flatMap((source) => (hitsFrom?.[source] ? [`${source} ${hitsFrom[source]}`] : [])).join(", ");
 
-/** The p50 of the median place; undefined if no place has responses of this kind. */
+/** The median of the places' p50 values; undefined if no place has responses of this kind. */
 export const middleOf = ({ places }: LatencyReport, kind: ProbeKind): number | undefined =>
   median(places.flatMap((place) => place.series[kind]?.timeToFirstByte?.p50 ?? []));
 
@@ -58,7 +58,7 @@ function median(values: readonly number[]): number | undefined {
 
 /** What a comparison has found, in sentences. */
 export function summaryOf(changes: readonly QuantileChange[]): string[] {
-  // Without any range a great change would look the same as none.
+  // Without confidence intervals, even a large change would be reported as "No clear change".
   if (changes.every(({ least, most }) => least === null && most === null)) {
     return ["The runs have too few samples to tell a change from chance: measure both with more (--samples)."];
   }

@@ -1,18 +1,18 @@
-// Compares two runs, series by series, with the range in which each true change is. All ranges of a comparison hold at
-// once with a probability of at least 95 %, so that a table with thirty of them does not show a false change out of
-// sheer number (Bonferroni's correction).
+// Compares two latency runs, series by series, and gives a confidence interval (a range) for each change. All ranges
+// hold together with a probability of at least 95 % (Bonferroni's correction), so a long table does not show a false
+// change by chance.
 //
-// **Decided: parts of a run are compared, not single times.** A busy moment of a machine or network makes many times in
-// a row slow. Tests and bootstraps that treat these as independent take the moment for a change. So a run is divided
-// into at least twelve parts in the order of the responses, and each part's percentile is one value: a busy moment is
-// in one or two of them.
+// **Decided: parts of a run are compared, not single times.** A busy moment of a machine or network slows many
+// consecutive responses. Tests and bootstraps that treat these as independent mistake it for a change. So a run is
+// divided into at least twelve consecutive parts, and each part's percentile is one value. A busy moment affects only
+// one or two of them.
 
 import { PROBE_KINDS, type ProbeKind } from "../plan.ts";
 import { minIncrease, quantile, type TimePair } from "./quantiles.ts";
 
 interface ComparableSeries {
   readonly times: readonly number[];
-  /** Used if a saved run has no single times. Its changes have no range. */
+  /** Percentiles, used if a saved run lacks `times`. Its changes then have no confidence interval. */
   readonly timeToFirstByte?: { readonly p50: number; readonly p90: number; readonly p99: number } | undefined;
 }
 
@@ -30,7 +30,7 @@ export interface QuantileChange extends TimePair {
   readonly kind: ProbeKind;
   /** 50, 90 or 99. */
   readonly percentile: number;
-  /** The least and the greatest change that chance leaves possible; null if there are too few times. */
+  /** The lower end of the change's confidence interval; `most` is the upper. Null if there are too few times. */
   readonly least: TimePair | null;
   readonly most: TimePair | null;
   /** `unclear`: a difference this small may be chance. */
@@ -46,10 +46,13 @@ export interface RunComparison {
 /** The probability that any range of a comparison is wrong. */
 const ERROR = 0.05;
 
-/** Fewer parts would need a greater change to be certain of it, more would be shorter than a busy moment. */
+/**
+ * How many parts a run is divided into. Fewer would detect only large changes, and more would each be shorter than a
+ * busy moment.
+ */
 const PARTS = 12;
 
-/** The percentile at `share` of each part of `size` times, sorted. */
+/** Splits `times` into parts of `size`, and returns each part's quantile at `share`, sorted. */
 function partsOf(times: readonly number[], size: number, share: number): number[] {
   const parts = Array.from({ length: Math.floor(times.length / size) }, (_, part) =>
     quantile(sorted(times.slice(part * size, (part + 1) * size)), share),
@@ -72,13 +75,13 @@ export function compareRuns(
     }),
   );
   const common = pairs.filter(({ later }) => later.length > 0);
-  // Each range has two ends.
+  // Divide the error probability among all ranges, each of which has two ends.
   const error = ERROR / (2 * common.length * percentiles.length);
   return {
     changes: common.flatMap(({ place, kind, earlier, summary, later }) =>
       percentiles.map((percentile): QuantileChange => {
         const share = percentile / 100;
-        // The same size in both runs, since the percentile of a small part depends on its size.
+        // Both runs use parts of the same size, since the percentile of a small part depends on its size.
         const size = Math.max(1, Math.floor(Math.min(earlier.length, later.length) / PARTS));
         const was = partsOf(earlier, size, share);
         const is = partsOf(later, size, share);

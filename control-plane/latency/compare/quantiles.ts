@@ -1,10 +1,10 @@
-// Quantiles of measured times, and how much two samples certainly differ.
+// Quantiles of measured times, and a confidence bound on how much two samples differ.
 //
-// The bound is that of the precedence test: of two samples from the same distribution, whatever it is, only counting
-// decides how likely it is that the later sample's k-th time exceeds the earlier one's m-th. So the bound needs no
-// assumption about the times, no random numbers, and holds for small samples.
+// The bound comes from the precedence test. If two samples have the same distribution, the chance that one's k-th
+// smallest time exceeds the other's m-th depends only on the ranks and the sample sizes. So the bound assumes no
+// particular distribution, needs no random numbers, and holds for small samples.
 
-/** The time at `share` (0 to 1) of sorted times: nearest rank, rounded to the nearest. NaN for none. */
+/** The quantile at `share` (0 to 1) of sorted times, by the nearest rank. NaN if there are none. */
 export function quantile(sorted: readonly number[], share: number): number {
   return sorted[rankOf(sorted.length, share) - 1] ?? Number.NaN;
 }
@@ -18,14 +18,13 @@ export interface TimePair {
 }
 
 /**
- * The least increase of the median from one sample to another: a time at or above the median of `before`, and one at or
- * below that of `after`. If both samples have the same distribution, the second exceeds the first with at most the
- * probability `error`. If all times became f times as long, after/before exceeds f with at most that probability. Both
- * samples are sorted. Undefined if they are too small to tell anything.
+ * A lower confidence bound on the median's increase between two sorted samples. It is a pair of times: one at or above
+ * the median of `before`, and one at or below that of `after`. If all times became f times as long (1 for no change),
+ * the pair's ratio exceeds f with a probability of at most `error`. Undefined if the samples are too small.
  */
 export function minIncrease(before: readonly number[], after: readonly number[], error: number): TimePair | undefined {
   const smaller = Math.min(before.length, after.length);
-  // Both ranks move away from the quantile, in proportion to each sample's own uncertainty, until chance is excluded.
+  // The ranks at `distance` above the earlier median and below the later one, scaled to each sample's uncertainty.
   const ranksAt = (distance: number): readonly [number, number] => [
     Math.min(before.length, rankOf(before.length, 0.5) + Math.round(distance * Math.sqrt(before.length / smaller))),
     Math.max(1, rankOf(after.length, 0.5) - Math.round(distance * Math.sqrt(after.length / smaller))),
@@ -51,7 +50,7 @@ export function minIncrease(before: readonly number[], after: readonly number[],
  * distribution: that fewer than k of the others are below it.
  */
 function precedence(count: number, m: number, others: number, k: number): number {
-  // Logarithms, because the first terms of large samples are smaller than any number.
+  // Logarithms, because the first terms of large samples would underflow.
   let term = 0;
   for (let index = 1; index <= others; index++) term += Math.log((count - m + index) / (count + index));
   let sum = 0;

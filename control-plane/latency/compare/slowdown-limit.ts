@@ -1,15 +1,15 @@
-// Which slowdown fails a build in continuous integration. A change exceeds a limit only if the least
-// possible one does, so chance alone does not fail a build.
+// Decides which slowdown fails a build in continuous integration. A change exceeds a limit only if its whole confidence
+// interval does, so chance alone does not fail a build.
 
 import type { ProbeKind } from "../plan.ts";
 import type { QuantileChange, RunComparison } from "./compare.ts";
 
-/** `warm:p90+10%`: warm responses' p90 may grow by a tenth. */
+/** A limit on slowdowns. For example, `warm:p90+10%` lets the p90 of warm responses grow by a tenth. */
 export interface SlowdownLimit {
   readonly text: string;
   readonly kinds: readonly ProbeKind[];
   readonly percentile: number;
-  /** The greatest allowed value for an earlier one, both in milliseconds. */
+  /** The longest time allowed now, given the earlier run's time. Both are milliseconds. */
   readonly allowed: (before: number) => number;
 }
 
@@ -26,8 +26,8 @@ export function parseSlowdownLimit(text: string): SlowdownLimit | undefined {
   const by = Number(amount);
   return {
     text,
-    // The origin by itself is no part of the CDN: its changes are shown, but fail a build only on request.
-    // The same holds for first requests, which are too few for a high percentile.
+    // By default, a limit ignores `direct` probes, which do not measure the CDN, and `first` probes, which are too few
+    // for a high percentile.
     kinds: kind === undefined ? ["cold", "warm"] : [kind as ProbeKind],
     percentile: Number(percentile),
     allowed: unit === "%" ? (before) => before * (1 + by / 100) : (before) => before + by,
@@ -43,8 +43,8 @@ export const exceeding = (comparison: RunComparison, limit: SlowdownLimit): Quan
   concernedBy(comparison, limit).filter(({ least }) => least !== null && least.after > limit.allowed(least.before));
 
 /**
- * Whether a limit was checked in every series of the earlier run that it is for. It was not if this run has other
- * places, no responses or too few. Without this, a build would pass because nothing was compared.
+ * Whether every series that a limit covers could be compared with the earlier run. False if this run has other places
+ * or too few responses. Otherwise a build could pass because nothing was compared.
  */
 export function isChecked(comparison: RunComparison, limit: SlowdownLimit): boolean {
   const concerned = concernedBy(comparison, limit);
@@ -53,11 +53,11 @@ export function isChecked(comparison: RunComparison, limit: SlowdownLimit): bool
 }
 
 /**
- * Above this share of use, processes wait for a processor so often that times say more about the machine than about the
- * CDN.
+ * Above this share of processor use, processes wait for a processor so often that times say more about the machine than
+ * about the CDN.
  */
 const SATURATED = 0.9;
-/** A machine that is busier by more than this share of its processors is slower by itself. */
+/** If processor use rose by more than this share between two runs, that alone can explain a slowdown. */
 const BUSIER = 0.2;
 
 /**

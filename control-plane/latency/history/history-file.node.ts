@@ -9,7 +9,10 @@ import { replaceFile } from "../../input/replace-file.node.ts";
 import { findStateFolder } from "../../local/installation.node.ts";
 import { appendLines } from "../../local/state/append-lines.node.ts";
 
-/** The history of runs: a run from five places takes 1 KB, so this is a week of one every ten minutes. */
+/**
+ * The size limit of the history. A run from five places takes 1 KB, so this holds a week of runs at ten-minute
+ * intervals.
+ */
 const HISTORY_BYTES = 1 * MiB;
 
 /** Appends a line. Rejects with the system's error if the file cannot be written. */

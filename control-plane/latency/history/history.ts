@@ -1,6 +1,6 @@
-// The history of measurements: each run's percentiles, and how the latest run compares with the earlier ones. A run
-// after an hour differs from the one before by more than chance within a run, so here the earlier runs themselves are
-// the yardstick.
+// The history of measurements: each run's percentiles, and how the latest run compares with the earlier ones. Runs that
+// are an hour apart differ more than the variation within one run suggests. So the latest run is judged against the
+// spread of the earlier runs.
 
 import * as z from "zod";
 import { parseJson } from "../../../config/runtime/parse-json.ts";
@@ -63,7 +63,7 @@ export function readHistory(text: string): { readonly runs: readonly PastRun[]; 
   return { runs, skipped };
 }
 
-/** Whether a run's distances were emulated. Without a record of that, it goes by the address of a local run. */
+/** Whether a run's distances were emulated. For a run that did not record this, a loopback URL means yes. */
 export const isEmulated = ({ emulated, url }: PastRun): boolean =>
   emulated ?? /^https?:\/\/(127\.0\.0\.1|localhost)[:/]/.test(url);
 
@@ -79,13 +79,13 @@ export interface LatencyTrend {
   /** The median of the earlier runs' p50; absent for a single run. */
   readonly usualP50?: number;
   /**
-   * `slower`: than each of the runs before, which are at least nineteen. By chance that is true of one run in twenty at
-   * most, however much runs differ from each other. `faster` likewise. `too-few`: fewer runs before.
+   * `slower` or `faster` if the latest p50 is beyond those of all earlier runs. By chance, each happens in at most one
+   * run of twenty. `too-few` if there are fewer than nineteen earlier runs.
    */
   readonly latest: "usual" | "slower" | "faster" | "too-few";
 }
 
-/** So many earlier runs make the latest one the slowest by chance in one case of twenty. */
+/** The fewest earlier runs for a verdict. With these, the latest is the slowest by chance only once in twenty. */
 const EARLIER_RUNS = 19;
 
 /** The trend of every series that the latest run of its URL has, over its last `max` runs. */
@@ -118,7 +118,7 @@ export function trendsOf(runs: readonly PastRun[], max: number): LatencyTrend[] 
   });
 }
 
-/** `earlier` is sorted. */
+/** Compares the latest p50 with those of earlier runs, which must be sorted. */
 function classify(latest: number, earlier: readonly number[]): LatencyTrend["latest"] {
   if (earlier.length < EARLIER_RUNS) return "too-few";
   if (latest > (earlier.at(-1) as number)) return "slower";

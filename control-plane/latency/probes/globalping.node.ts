@@ -18,7 +18,7 @@ import { Collector, type ProbeResult } from "../summary.ts";
 const GLOBALPING_MILLIS = 60_000;
 /** The pause that the API requires between a response and the next request for the same measurement. */
 const GLOBALPING_PAUSE_MILLIS = 500;
-/** The largest response: 50 results with 10 KB of body and their headers, several times over. */
+/** The size limit of an API response: several times 50 results with 10 KB of body and their headers. */
 const GLOBALPING_BYTES = 8 * MiB;
 
 /** An HTTP measurement. `locations` can be an earlier measurement's id: then the same probes are used. */
@@ -98,7 +98,7 @@ export interface GlobalpingOptions {
   /** An account's token, for more measurements an hour. */
   readonly token?: string;
   readonly url: URL;
-  /** Countries by their two letters, at most `GLOBALPING_PROBES` with their probes. */
+  /** Countries by two-letter code. Their number times `probesPerPlace` is at most `GLOBALPING_PROBES`. */
   readonly places: readonly (ProbePlace & { readonly from: string })[];
   readonly probesPerPlace: number;
   readonly clock: LoadClock;
@@ -138,7 +138,7 @@ export async function measureByGlobalping(
       tookMillis: millis(Date.now() - startedAt),
       samples: probesPerPlace,
       concurrency: results.length,
-      // The probes have processors of their own.
+      // Globalping's probes do not run on this machine, so its load does not matter.
       machineBusy: 0,
       clients: "globalping" as const,
       places: collector.reports(),
