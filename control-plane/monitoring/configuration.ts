@@ -1,5 +1,5 @@
-// What Prometheus and Grafana are told: where the control API is, which rules apply, and where the dashboard is. Both
-// read YAML, of which JSON is a part.
+// Generates the configuration of Prometheus and Grafana: where the control API is, which rules apply, and where the
+// dashboard is. Both read YAML, so they accept JSON.
 
 /** A control API to be scraped. */
 export interface ScrapedApi {

@@ -1,6 +1,6 @@
 // The Grafana dashboard: its panels, in the order in which somebody who investigates a failure looks at them.
-// `write-dashboard.node.ts` writes it to grafana-dashboard.json. So queries share their parts here, and users import
-// the file without building anything. A test runs every query in a real Prometheus.
+// `write-dashboard.node.ts` writes it to grafana-dashboard.json. That lets queries share code here, while users import
+// the file without a build. A test runs every query in a real Prometheus.
 
 import { CACHE_METRICS } from "../../config/runtime/metrics/cache-metrics.ts";
 import { METRICS, ORIGIN_HEALTH } from "../../config/runtime/metrics/metric-catalogue.ts";
@@ -19,7 +19,10 @@ const rate = (name: string, ...selectors: readonly string[]): string =>
 const requests = (by: string, ...selectors: readonly string[]): string =>
   `sum ${by}(${rate("meridian_requests_total", ...selectors)})`;
 
-/** Requests that match `part` over the rate `whole`: 0 if only `whole` has any, nothing if it has none. */
+/**
+ * PromQL for the rate of requests that match the selector `part`, divided by the rate `whole`. It is 0 if none match,
+ * and has no value if `whole` is 0.
+ */
 const share = (part: string, whole: string, by = ""): string =>
   `(${requests(by, part)} or 0 * ${requests(by)}) / (${whole} > 0)`;
 
@@ -30,7 +33,7 @@ const BY_RULE = 'tier="none",outcome="bypass"';
 const eligible = (by: string): string =>
   `sum ${by}(${[[], [BLOCKED], [BY_RULE]].map((own) => rate("meridian_requests_total", ...own)).join(" unless ")})`;
 
-/** As `hitShare` and `errorRatio` of `GET /v1/stats`. */
+/** The hit ratio and the error ratio, defined like `hitShare` and `errorRatio` in `GET /v1/stats`. */
 const hitRatio = (by = ""): string => share('outcome=~"hit|stale|collapsed"', eligible(by), by);
 const ERROR_RATIO = share('status="5xx",outcome!="refused"', requests(""));
 
@@ -264,13 +267,16 @@ const PURGES: readonly PlacelessPanel[] = [
   }),
 ];
 
-/** Shards may share their memory, so the fullest one stands for its region. */
+/** A query for how full each region's fullest shard is. Shards may share their memory, so one stands for its region. */
 const fullest = (cache: "memory" | "disk") => ({
   expr: `max by (region) (${chosen(CACHE_METRICS[cache].used)} / (${chosen(CACHE_METRICS[cache].capacity)} > 0))`,
   legend: `{{region}} ${cache}`,
 });
 
-/** A shard's counters have no series before their first event. The panel shows 0 then, if the cache reports its size. */
+/**
+ * A query suffix that shows 0 before a shard's counter has had its first event, provided that the cache reports its
+ * size.
+ */
 const orZero = (cache: keyof typeof CACHE_METRICS): string =>
   cache === "edge" ? "" : ` or on () 0 * sum(${chosen(CACHE_METRICS[cache].capacity)})`;
 

@@ -26,7 +26,7 @@ export interface PlacelessPanel {
   };
 }
 
-/** The colour from a value upward; `null` for the first one. */
+/** A colour that applies from a value upward. The lowest step has `null` as its value. */
 type ColourStep = readonly [from: number | null, colour: string];
 
 /** The Prometheus that is chosen at the top of the dashboard. */
@@ -88,7 +88,7 @@ export const chart = (
     readonly unit: string;
     readonly width: number;
     readonly stacked?: true;
-    /** By the name of a line; Grafana chooses the others. */
+    /** Colours by the name of a line. Grafana chooses those of the other lines. */
     readonly colours?: Readonly<Record<string, string>>;
   },
 ): PlacelessPanel => ({

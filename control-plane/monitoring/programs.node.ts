@@ -12,7 +12,7 @@ const INSTALL_MILLIS = 240_000;
 
 const CACHE = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "meridian", "prometheus");
 
-/** Prometheus, and what its page in a browser is made of: Debian has that in packages of its own. */
+/** The Debian packages of Prometheus, and of the scripts and fonts that its web interface needs. */
 const PACKAGES = [
   "prometheus",
   "fonts-glyphicons-halflings",
@@ -47,7 +47,8 @@ export const findPrometheus = (
 ): string | undefined => findProgram(name, searchPath, [join(CACHE, "usr/bin")]);
 
 /**
- * The folder of the files for Prometheus's pages, if `installPrometheus` has installed it; any other one has its own.
+ * The folder with the web interface's files, if `installPrometheus` installed this Prometheus. Other installations find
+ * their own.
  */
 export const webAssetsOf = (prometheus: string): string | undefined =>
   prometheus.startsWith(CACHE) ? join(CACHE, "usr/share/prometheus/web/") : undefined;

@@ -143,14 +143,15 @@ async function responds(url: string): Promise<boolean> {
     await response.body?.cancel();
     return response.ok;
   } catch {
-    // Not yet.
+    // The program is not listening yet.
     return false;
   }
 }
 
 /**
- * A file that has nothing but the token, since Prometheus sends its bytes. That is `file` itself if possible, so that a
- * new token in it takes effect, and otherwise a copy in `folder`. Rejects if it has no token.
+ * Returns the path of a file that holds only the token, since Prometheus sends the file's bytes. That is `file` itself
+ * if possible, so that a new token in it takes effect. Otherwise it is a cleaned copy in `folder`. Rejects if `file`
+ * has no token.
  */
 export async function plainTokenFile(file: string, folder: string): Promise<string> {
   const read = readText(file);
