@@ -7,7 +7,7 @@ import { DurableObject } from "cloudflare:workers";
 import type { Environment } from "../config/rpc/environment.worker.ts";
 import type { EdgePorts } from "./api/serve.worker.ts";
 
-/** What a Durable Object that is loaded late provides. */
+/** The methods of a lazily loaded Durable Object. */
 export interface ObjectImplementation {
   fetch(request: Request): Promise<Response>;
   alarm?(): Promise<void>;
@@ -27,7 +27,7 @@ export const loadedWhenCreated = (load: LoadImplementation): ObjectClass =>
 
     constructor(ctx: DurableObjectState, env: Environment) {
       super(ctx, env);
-      // Requests and alarms are delivered afterwards. If it fails, they get the error, and the next one creates the
+      // Requests and alarms wait until loading is done. If it fails, they get the error, and the next one creates the
       // object again.
       ctx.blockConcurrencyWhile(async () => {
         const Class = await load(ctx.id.name);
@@ -45,12 +45,15 @@ export const loadedWhenCreated = (load: LoadImplementation): ObjectClass =>
   };
 
 export const Hub = loadedWhenCreated(async () => (await import("./hub/hub.worker.ts")).Hub);
-/** The implementation of meters. The entry makes their class, which also has the doctor's probes. */
+/**
+ * Loads the meter's implementation. `edge/worker.ts` defines the Durable Object class, which also runs the doctor's
+ * probes and the warmers of refills.
+ */
 export const loadMeter: LoadImplementation = async () => (await import("./meter/meter.worker.ts")).Meter;
 
 /**
  * Responds to a request to the control API. `edge` is retained for later requests of the same environment, so it must
- * not refer to the current one.
+ * not refer to the current request.
  */
 export async function controlFetch(
   request: Request,
