@@ -117,9 +117,9 @@ export class Acceptance {
   }
 
   /**
-   * Queries the other hubs for this key. Two hubs store every acknowledged purge, so once all others but one have
-   * responded, one of the two has. If fewer respond in time, the purge proceeds: a repeated purge is harmless, a
-   * missing one is not. Two hubs that get a new key at the same moment each create a purge.
+   * Queries the other hubs for a purge with this idempotency key. Every acknowledged purge is at two hubs, so responses
+   * from all but one suffice. If fewer respond in time, the purge proceeds: a repeated purge is harmless, a missing one
+   * is not. Two hubs that get a new key at the same moment each create a purge.
    */
   async #queryHubsForKey(by: string, key: string): Promise<void> {
     const { ports, peers, condition } = this.#parts;

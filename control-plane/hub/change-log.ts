@@ -38,7 +38,10 @@ export class ChangeLog {
     return this.#changes?.hub === hub ? this.#changes : { hub, count: 0, scopes: [] };
   }
 
-  /** Numbers changes, and says for how long edges may still serve responses without them. */
+  /**
+   * Numbers changes by unsafe methods and notifies the lease holders. Returns how long edges may still serve outdated
+   * copies.
+   */
   async record({ scopes }: ChangedRequest): Promise<ChangedResponse> {
     const changes = withChanged(this.changes, scopes ?? "everything", this.#listed);
     // mutant: changes-in-memory

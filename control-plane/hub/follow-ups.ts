@@ -31,7 +31,8 @@ const SAVES_INTERVAL_MILLIS = 30_000;
  */
 const SAVES_RATE: Rate = { burst: 10, perSecond: 1000 / SAVES_INTERVAL_MILLIS };
 /**
- * The most hosts with their own rate limit for purges of all pages. Further hosts fall under the limit for all changes.
+ * The most hosts with their own rate limit for purges of all pages. For further hosts, only the limit in
+ * owed-changes.ts applies.
  */
 export const RATE_LIMITED_HOSTS = 64;
 

@@ -25,7 +25,7 @@ export const HUB_LIMITS = {
   fewScopes: 100,
   /**
    * The most events in a hub's log, and about the most bytes; beyond either, older events are dropped down to about
-   * half. A region that returns after minutes finds what it missed at tens of purges a second.
+   * half. Even at tens of purges a second, a region can catch up after an outage of minutes.
    */
   logEvents: 20_000,
   logBytes: 16 * MiB,
@@ -35,7 +35,7 @@ export const HUB_LIMITS = {
   tokens: 256,
   /** The most hubs that one gossip message lists as having all the sender's events: 8 KB. Used only with many hubs. */
   gossipHolders: 256,
-  /** Events and bytes of one message between hubs: a peer far behind catches up in several. */
+  /** The most events and bytes in one message between hubs: a peer far behind catches up in several. */
   gossipBatchEvents: 1_000,
   gossipBatchBytes: 2 * MiB,
   /**
@@ -66,11 +66,12 @@ export const HUB_LIMITS = {
   sentMarginMillis: 100,
   /**
    * How far ahead a hub logs the end of its leases, so that a busy hub writes only once in this time. A hub that was
-   * idle for longer need not wait for earlier leases when it restarts in another isolate.
+   * idle for this long, plus a lease and `restartSkewMillis`, need not wait for earlier leases when it restarts in
+   * another isolate.
    */
   leasesNotedMillis: 10_000,
-  /** Purges in one query for their states. */
+  /** The most purges in one query for their states at another hub. */
   awaitDots: 200,
-  /** Purges whose states in other regions are cached. */
+  /** The most purges whose states a hub caches. */
   receiptsRemembered: 4_096,
 } as const;

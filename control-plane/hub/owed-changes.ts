@@ -4,7 +4,8 @@
 // and if necessary widened (purge/widen.ts). Invariant: a change leaves a queue only as part of a purge that covers it.
 // **Decided**: changes that only unreachable regions have missed wait in a slower queue, `held`. It yields one purge a
 // minute and a widened one an hour, and is flushed when a region returns. Such a region cannot get the purge yet, and a
-// widened one would only empty the healthy regions. The queue still drains, because it is on only one disk.
+// widened one would only empty the healthy regions. The changes are not held back entirely, because only this hub's
+// disk has them.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { describeStorageError } from "../../config/runtime/platform/storage-error.ts";
@@ -28,8 +29,8 @@ export const OWED_PURGE_BYTES = 4_096;
 /** The pause between purges with widened scopes, which invalidate pages that nobody has changed. */
 const WIDENED_PURGE_MILLIS = 60_000;
 /**
- * How many times more slowly purges are logged for regions whose hubs do not respond. A day's outage then takes at most
- * 1,440 of `logEvents` and 6 MB of `logBytes`.
+ * How many times more slowly purges, widened or not, are logged for regions whose hubs do not respond. A day's outage
+ * then takes at most 1,440 of `logEvents` and 6 MB of `logBytes`.
  */
 const HELD_SLOWDOWN = 60;
 /** The shortest pause between probes of a hub whose region has missed a change. It grows as the last change ages. */
@@ -38,7 +39,7 @@ const AWAY_PROBE_MAX_MILLIS = 30_000;
 
 interface Queue {
   readonly scopes: readonly Scope[];
-  /** Who requests the purge. */
+  /** The requester's name for the queue's next purge. */
   readonly by: string;
   /** The rate limit's token bucket. A large purge can overdraw it. */
   readonly bucket?: Bucket;
@@ -53,7 +54,7 @@ interface Queue {
   readonly isAnnounced?: true | undefined;
 }
 
-/** What the hub stores. */
+/** The changes that wait to become purges, as the hub stores them. */
 interface Owed {
   readonly prompt: Queue;
   readonly held: Queue;

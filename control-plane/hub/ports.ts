@@ -106,7 +106,7 @@ export interface HubPorts {
   /** The time of the stored alarm, if one is set. Absent where a hub is never evicted. */
   getAlarm?(): Promise<EpochMillis | undefined>;
   note(note: HubNote): void;
-  /** Reads the regions' counts of requests and errors; absent where no canary runs. Never rejects. */
+  /** Reads the regions' counts of requests and errors; without it, canaries are not evaluated. Never rejects. */
   counts?(): Promise<CountsByRegion>;
   /** How far `counts` may lag behind the requests; zero if absent. */
   readonly countsLate?: Millis;

@@ -21,7 +21,7 @@ import { retentionOf } from "./region-ring.ts";
  * a POST waits for the shields.
  */
 export const MAX_UNSHIELDED = 256;
-/** A shield may store a response this long after its fetch began. */
+/** How long after its fetch began a shield may still store a response. */
 const LONGEST_FETCH_MILLIS = 3_600_000;
 
 interface Listed {
@@ -54,7 +54,7 @@ export class UnshieldedUrls {
     this.#stored = stored === undefined ? undefined : (JSON.parse(stored) as List);
   }
 
-  /** The list for shards; undefined if this log has never had a URL. */
+  /** The unshielded URLs as shards receive them; undefined if this log has never listed one. */
   get described(): RegionChanges | undefined {
     const { hub, count, urls } = this.#list;
     return count === 0 ? undefined : { hub, count, scopes: urls.map(({ scope }) => scope) };
