@@ -3,6 +3,6 @@
 export const AUDIT_LIMITS = {
   /** The most characters of a subject, such as a purged URL, in an audit entry. */
   auditCharacters: 200,
-  /** Entries on a page. */
+  /** The most audit entries on a page. */
   auditPage: 200,
 } as const;
