@@ -20,7 +20,7 @@ export interface Batch {
   readonly more: boolean;
 }
 
-/** The events between `theirs` and `mine`, in log order per hub, as many as fit. */
+/** The events that the vector `mine` covers and `theirs` lacks, in log order per hub, as many as fit. */
 export function lacking(read: ReadEvents, mine: Vector, theirs: Vector, limits: BatchLimits): Batch {
   const events: ControlEvent[] = [];
   let bytes = 0;

@@ -1,8 +1,8 @@
 // Chooses the hubs that are sent a new event at once, and the delay before a retry. With few hubs, all are notified,
 // which is fastest. With many, a random few are, and each forwards the event likewise: all have it after about log2 n +
-// ln n rounds (Pittel 1987). Comparing vectors finds the hubs that were missed. They then also forward the list of hubs
-// known to have the events, or each would have to hear from every other before it could be idle. No deployment has that
-// many regions.
+// ln n rounds (Pittel 1987). Comparing vectors finds the hubs that were missed. With many hubs, messages also list the
+// hubs known to have the events. Otherwise each would have to hear from every other before it could be idle. No
+// deployment has that many regions.
 
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 

@@ -8,7 +8,7 @@ import { covers, coversAll, type Dot, type HubId, join, type Vector } from "../.
 import type { ExchangeRequest, HeldVectors, Holders, RegionSet } from "../../purge/wire.ts";
 import { sample } from "./fan-out.ts";
 
-/** One region's hub as known here. */
+/** What this hub knows about another region's hub, above all which events it has. */
 export interface HeldBy {
   readonly region: RegionId;
   readonly hub: HubId;
