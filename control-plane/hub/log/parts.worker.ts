@@ -1,12 +1,13 @@
-// Texts of a hub's log that may not fit into a row, which the platform limits to 2 MB (Cloudflare, "Limits" of Durable
-// Objects). Such a text is stored in parts, and its own row has a placeholder, the stand-in. **Decided: this is no new
-// format**, so that a deployment can go back. A text that fits stays in its row, and earlier releases ignore the table
-// and read the stand-in (docs/reference/upgrading.md). Call all methods that write within the transaction of that row.
+// Stores texts of a hub's log that may not fit into a row, which the platform limits to 2 MB (Cloudflare, "Limits" of
+// Durable Objects). Such a text is stored in parts, and its own row has a placeholder, the stand-in. **Decided: the
+// database's format stays the same**, so that a deployment can be rolled back. A text that fits stays in its row, and
+// earlier releases ignore the table and read the stand-in (docs/reference/upgrading.md). Call all methods that write
+// within the transaction of that row.
 
 /** The most bytes of a value in one SQLite row. The platform allows 2 MB, including the other columns. */
 export const ROW_BYTES = 1_900_000;
 
-/** The key of a stored text: an event's hub and counter, or another name, such as `base`, and a number. */
+/** The key of a stored text: an event's hub and counter, or a name that no hub has, such as `base`, and a number. */
 export type PartsOwner = readonly [name: string, number: number];
 
 /** The prefix that marks a row as a placeholder for a text in parts. No other row begins with it. */
@@ -62,7 +63,7 @@ export class TextParts {
     return this.#sql.exec<{ bytes: number }>(query, ...owner).toArray()[0]?.bytes ?? 0;
   }
 
-  /** Deletes a name's texts, up to this number. */
+  /** Deletes the texts stored under `name` with numbers up to `upTo`. */
   delete(name: string, upTo = Number.MAX_SAFE_INTEGER): void {
     this.#sql.exec("DELETE FROM parts WHERE name = ? AND number <= ?", name, upTo);
   }
