@@ -19,7 +19,10 @@ import type { LeasePermission } from "./lease-permission.ts";
 export const HEARTBEAT_MILLIS = millis(
   LIMITS.hearingMillis + LIMITS.cutOffServeMillis - HUB_LIMITS.restartSkewMillis - 15_000,
 );
-/** An alarm may fire this early by the hub's clock. Setting it again for the same instant could have no effect. */
+/**
+ * A beat counts as due this much early, because an alarm may fire early by the hub's clock. Setting it again for the
+ * same instant could have no effect.
+ */
 const EARLY_MILLIS = 1_000;
 /** How long the heartbeat outlasts the region's last visitor. */
 export const HEARTBEAT_FOR = millis(86_400_000);
@@ -106,7 +109,7 @@ export class Heartbeat {
     return Math.abs(this.#ports.now() - this.#visitedAt) < this.#lastsFor;
   }
 
-  /** The logged hearing, unless a beat is due. */
+  /** The time of the logged hearing; undefined if it is due for renewal. */
   get #recentHearing(): EpochMillis | undefined {
     const { loggedAt } = this.#hearings;
     return this.#isRecent(loggedAt) ? loggedAt : undefined;

@@ -1,8 +1,8 @@
 // Decides when a hub has joined. Only then may it grant leases, accept purges, and count in others' hearings. Two kinds
 // of hubs must join:
 // 1. A hub with a new log. It may lack complete purges, because its region's earlier log is lost. It joins once so many
-//    joined hubs have responded that one of them belongs to every majority, and so has each complete purge. Each logs
-//    the new hub's id before it responds, and stops counting the lost log (quorum.ts). If a majority has new logs,
+//    joined hubs have responded that they overlap every majority, so that each complete purge is at one of them. Each
+//    logs the new hub's id before it responds, and stops counting the lost log (quorum.ts). If a majority has new logs,
 //    those purges may be gone, so the hub purges everything and joins. That also happens at the very first start, when
 //    the caches are empty.
 // 2. A hub whose set of regions has changed. Hubs rely only on hubs with the same set, since others count different

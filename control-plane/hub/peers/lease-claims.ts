@@ -91,7 +91,10 @@ export class LeaseClaims {
     return true;
   }
 
-  /** The regions to which the claim is sent now: those that may lack it, at most once in `CLAIM_RETRY_MILLIS`. */
+  /**
+   * The regions that may lack this hub's claim to long leases. Returns them at most once in `CLAIM_RETRY_MILLIS`, and
+   * otherwise none.
+   */
   due(): readonly RegionId[] {
     const now = this.#parts.ports.now();
     if (this.#requestedAt !== undefined && Math.abs(now - this.#requestedAt) < CLAIM_RETRY_MILLIS) return [];

@@ -172,7 +172,10 @@ export class LeasePermission {
     if (!this.#joining.isDone || !this.#hasHeardEnough(millis(HEARING / 2))) this.query();
   }
 
-  /** Whether waiting would change nothing. Hubs that have just failed to respond are not waited for. */
+  /**
+   * Whether the hub may grant leases already, or pending queries cannot allow it either. Hubs that have just failed to
+   * respond are not waited for.
+   */
   #isDecided(): boolean {
     const mayRespond = (region: RegionId): boolean => this.#queried.has(region) && !this.#isFailing(region);
     return this.#isLive() || !this.#isQuorum((region) => this.#isHeard(region) || mayRespond(region));
@@ -233,7 +236,7 @@ class Hearing {
     return isWithin(this.#requestedAt.get(region), now, within);
   }
 
-  /** The latest instant since which `count` hubs were heard; undefined if fewer were, or if none is needed. */
+  /** The time of the oldest among the `count` newest hearings; undefined if there are fewer, or if `count` is 0. */
   since(count: number): EpochMillis | undefined {
     return [...this.#requestedAt.values()].sort((one, other) => other - one)[count - 1];
   }

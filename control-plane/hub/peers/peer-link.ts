@@ -8,8 +8,8 @@ import type { Vector } from "../../purge/vector.ts";
 import { HUB_LIMITS } from "../limits.ts";
 
 /**
- * The pause between two pushes to one peer. New events are batched meanwhile, so a peer gets at most fifty pushes a
- * second.
+ * The pause between two pushes to one peer. New events are batched meanwhile, so hundreds a second take about fifty
+ * messages.
  */
 export const GOSSIP_PAUSE_MILLIS = 20;
 
@@ -19,7 +19,7 @@ export interface PeerLink {
   inFlight: number;
   /** When new events were last sent. */
   pushedAt?: EpochMillis;
-  /** New events are being batched. */
+  /** Whether new events are being batched until the next push. */
   isPausing: boolean;
   /** When a query last failed. A message from the peer clears it: the link may work again. */
   failedAt?: EpochMillis;

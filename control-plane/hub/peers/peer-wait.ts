@@ -9,8 +9,8 @@ import type { Condition } from "../wait-until.ts";
 import type { Peers } from "./peers.ts";
 
 /**
- * How long a local run waits before it tries one last exchange with each hub. This equals a deployment's longest wait,
- * so a short outage has the same outcome.
+ * How long a local run waits before it tries one last exchange with each hub. This equals a deployment's longest wait
+ * for other hubs, so a short outage has the same outcome.
  */
 const LAST_EXCHANGE_AFTER_MILLIS = 2_500;
 

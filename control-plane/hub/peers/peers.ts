@@ -169,7 +169,7 @@ export class Peers {
     this.plan(stored.fresh.length > 0 ? "soon" : "as-before");
     const { hub, vector, settled } = this.#ledger;
     // New events reach the sender from the hubs that logged them. So the response to a push has only settled events,
-    // which it must have missed.
+    // which the sender must have missed.
     const upTo = request.news === true ? settled : vector;
     const { base, ...batch } = deltaFor(this.#ledger, this.#ports.log, upTo, request.vector);
     const state = { base, ...this.#holdings() };
@@ -195,7 +195,7 @@ export class Peers {
     if (this.#isPending()) this.#alarm.set(when);
   }
 
-  /** Has the hub's only alarm fire at `at` or before, for other work. */
+  /** Makes the hub's only alarm fire by `at`, for work other than repairs. */
   wakeBy(at: EpochMillis): void {
     this.#alarm.by(at);
   }

@@ -21,8 +21,8 @@ export class RepairAlarm {
   #isRepairPlanned = false;
 
   /**
-   * `beatAt` returns when the next heartbeat is due. No alarm is set later, since an earlier instance may have set one
-   * for that time.
+   * `beatAt` returns when the next heartbeat is due. The alarm is never set for a later time, since an earlier instance
+   * may have set it for that heartbeat.
    */
   constructor(ports: HubPorts, beatAt: () => EpochMillis | undefined = () => undefined) {
     this.#ports = ports;
@@ -43,7 +43,8 @@ export class RepairAlarm {
     this.#isReading = false;
     const wanted = this.#at;
     if (wanted !== undefined && (stored === undefined || wanted < stored)) this.#ports.setAlarm(wanted);
-    // An overdue alarm is about to fire. It is not noted: if the platform had lost it, no later alarm would be set.
+    // An overdue alarm is about to fire. `#at` ignores it: otherwise, if the platform had lost it, no later alarm would
+    // ever be set.
     else if (stored !== undefined && stored > this.#ports.now()) this.#at = stored;
   }
 
