@@ -142,7 +142,7 @@ export class LeaseHolders {
     else this.entryCounts.skip(dots);
     this.#purgedAt = this.#context.now();
     this.#deadlines.push({ vector: this.#context.purges().vector, at: addMillis(this.#purgedAt, LEASES_EXPIRE_AFTER) });
-    // A purge is logged like a lease, so that a restarted hub also waits for shards without a lease.
+    // A purge extends the logged expiry of leases, so that a restarted hub also waits for shards without a lease.
     this.#noteLeases(this.#purgedAt);
     this.#holdIdle(dots);
     for (const holder of this.#live().values()) void this.#send(holder);
@@ -213,7 +213,8 @@ export class LeaseHolders {
   /**
    * Computes when all leases from before this start have expired, since a restart loses the list of holders. After an
    * idle period there is nothing to wait for. If the hub restarts in the same isolate, its memory has the last lease's
-   * expiry. Otherwise the log has an upper bound. A new log is given that bound too, for regions that no client uses.
+   * expiry. Otherwise the log has an upper bound. A new log gets a bound at once, or a region without clients would
+   * wait at every start.
    */
   #endOfEarlierLeases(): EpochMillis {
     const { log, memory, now } = this.#context;
