@@ -43,7 +43,7 @@ export interface CanaryCounts {
 
 export type CanaryVerdict =
   | { readonly kind: "continues" | "passed" }
-  /** `reason` completes "rolled back because". */
+  /** `reason` completes the sentence "rolled back because ...". */
   | { readonly kind: "failed"; readonly reason: string };
 
 const NO_COUNTS: RequestCounts = { requests: 0, errors: 0, originRequests: 0, originErrors: 0 };
@@ -72,7 +72,7 @@ export function countsIn(counters: Readonly<Record<string, number>>): RequestCou
 
 const NAMES = ["requests", "errors", "originRequests", "originErrors"] as const;
 
-/** The sum for `sign` 1, else the difference. */
+/** Adds `other` to `one`, or subtracts it if `sign` is -1. */
 function combined(one: RequestCounts, other: RequestCounts, sign: 1 | -1): RequestCounts {
   const entries = NAMES.map((name) => [name, Math.max(0, one[name] + sign * other[name])]);
   return Object.fromEntries(entries) as Record<(typeof NAMES)[number], number>;

@@ -58,7 +58,7 @@ import { endReplacedVersions } from "./replaced-versions.ts";
 const CANARY_LOST_MILLIS = 30_000;
 /** The shortest pause between two readings of the meters during a canary. */
 const CANARY_LOOK_MILLIS = 1_000;
-/** The most version switches that the history lists. */
+/** The most version switches that the history lists, newest first. */
 const ACTIVATIONS_LISTED = 50;
 
 export interface RolloutContext {
