@@ -48,7 +48,7 @@ export const joinsOf = ({ events }: MembershipState): readonly JoinEvent[] =>
 
 type Events = Pick<MembershipState, "events">;
 
-/** Which regions take clients, where that was decided. */
+/** Each region's latest `drain` or `undrain` event, if it has one. */
 export const drainsOf = (state: Events): Decisions<DrainEvent> => decisionsIn(state, "drain", "undrain");
 /** How many shards each region should have, where that was changed at run time. */
 export const shardsOf = (state: Events): Decisions<ShardsEvent> => decisionsIn(state, "shards");
