@@ -1,6 +1,7 @@
 // The advisor finds the changes to settings or headers that would turn observed misses into hits. One such change is a
 // *remedy* (remedies.ts). Misses that need the same remedies form one piece of *advice*, such as "give /logo.png and
-// /app.js a route with `ttl.fileSeconds`". Advice states its gain in hits and its *price*, that is, its drawbacks.
+// /app.js a route with `ttl.fileSeconds`". Advice states its gain in hits and its *price*, that is, its drawbacks. It
+// is checked again in its printed form.
 // Invariant: advice turns a miss into a hit under the present routes, or prevents wrong or outdated pages. So it
 // disappears once the site's owner follows it, except for lines that stay commented out.
 
@@ -58,8 +59,8 @@ import { RECIPE_PAGE } from "./withheld.ts";
 const MAX_ADVICE = 8;
 const MAX_COOKIES = 24;
 /**
- * Advice to change the origin, or to check something, must concern at least this share of all requests. Advice for one
- * given URL has no minimum.
+ * Advice to change the origin, to check something, or to cache possibly live data must concern at least this share of
+ * all requests. Advice for one given URL has no minimum.
  */
 const MIN_SHARE = 0.02;
 /**

@@ -21,7 +21,7 @@ import type { Save } from "./saves.ts";
 
 export type ObservedMiss = Pick<RoutedMiss, "miss" | "requests" | "counted" | "needs" | "pages">;
 
-/** A cookie of a route that has been compared. `name` may end in `*`. */
+/** A cookie whose effect on a route's responses was tested by comparisons. `name` may end in `*`. */
 interface ComparedCookie {
   readonly route: string;
   readonly name: string;

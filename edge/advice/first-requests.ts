@@ -77,9 +77,9 @@ const sumOf = (misses: readonly RoutedMiss[], amountOf: (one: RoutedMiss) => num
   misses.reduce((sum, one) => sum + amountOf(one), 0);
 
 /**
- * Whether a miss is for a file that all visitors seem to get alike. A comparison counts against that only if one of its
- * cookies has changed a response, or if it had a credential, whose results are not recorded. `doctor` causes harmless
- * ones.
+ * Whether a miss is for a file that all visitors seem to get alike. A comparison alone is no sign against that, because
+ * `doctor` starts some. It is one if its cookie has changed a response, or if it had a credential, for which no results
+ * are recorded.
  */
 function isForEverybody(one: RoutedMiss, { traffic }: Evidence): boolean {
   const { cause, cookies, withheld } = one.miss;

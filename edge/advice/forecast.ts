@@ -30,7 +30,7 @@ const RETENTION_SECONDS = 86_400;
 /** Why caching a response might do harm. hazards.ts finds the reason, and withheld.ts explains it to users. */
 export type Unshared = "development" | "name" | "token" | "own-data" | "written" | "turned-away" | "private";
 
-/** A miss on its present route, with what other observations add to it. */
+/** An observed miss, with its route in the present configuration and what other requests reveal about it. */
 export interface RoutedMiss {
   readonly miss: Miss;
   readonly route: Route;
@@ -40,7 +40,7 @@ export interface RoutedMiss {
    */
   readonly requests: number;
   readonly counted: number;
-  /** The cookies that the origin sets for a fill, which has none. */
+  /** The cookies that the origin sets in response to a fill, which sends no cookies. */
   readonly fillCookies: readonly string[];
   /** How many response bodies were searched: `token` had a form's token, and `plain` had none. */
   readonly pages?: { readonly token?: number; readonly plain?: number } | undefined;

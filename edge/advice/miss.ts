@@ -118,8 +118,8 @@ export const cachingOf = ({ fields: headers, setCookies }: Miss): string =>
   JSON.stringify([Object.entries(headers).filter(([name]) => !DATED_HEADERS.includes(name)), setCookies]);
 
 /**
- * A hash that groups similar misses: those with the same URL, route, cause, kind of request, status and caching
- * headers.
+ * A hash that groups similar misses: those with the same URL, route, cause, kind of request, cookies, variant, status
+ * and caching headers.
  */
 export const nameOfMiss = (miss: Miss): string =>
   shortHash(

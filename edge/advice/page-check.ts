@@ -1,6 +1,6 @@
-// `pageSeconds` is the only TTL that searches a page for a form's token, and refuses to cache it if it has one. Other
-// TTLs on the same route, such as `defaultSeconds`, would cache that page anyway. This file removes such conflicts from
-// advice.
+// `pageSeconds` is the only TTL that searches a page for a form's token, and refuses to cache it if it has one. Some
+// other TTLs on the same route, such as `defaultSeconds`, would cache that page anyway. This file removes such
+// conflicts from advice.
 // Invariant: advice never puts `pageSeconds` and a conflicting TTL on one route, and it tells the user which TTL it
 // removes.
 

@@ -116,7 +116,10 @@ const WIDENINGS: readonly Widening[] = [
   (entry) => /\.[a-z][a-z\d]{1,4}$/i.exec(entry)?.[0].replace(".", "*."),
 ];
 
-/** Joins entries into wider patterns, none of which matches one of `others`, until they fit a screen or none is left. */
+/**
+ * Merges entries into wider patterns, until the list is short enough to print or cannot be merged further. No new
+ * pattern matches one of `others`.
+ */
 export function shortened(
   entries: readonly string[],
   others: readonly string[],

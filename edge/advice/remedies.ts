@@ -60,8 +60,8 @@ interface Common {
 export interface SettingRemedy extends Common {
   readonly kind: "setting";
   /**
-   * Where the setting goes. `route`: on the existing route, for all its paths. `paths` and `lifetime` (a TTL): on a new
-   * route for the affected paths.
+   * Where the setting goes. `route`: on the existing route, for all its paths. `paths` and `lifetime` (a TTL): on a
+   * route for only the affected paths, except for `PAGE_LIFETIME`.
    */
   readonly extent: "route" | "paths" | "lifetime";
   /** Returns the settings of `route` that the remedy changes, with their new values. */
@@ -75,7 +75,7 @@ export interface OriginRemedy extends Common {
   readonly step: (misses: Misses) => AdviceStep;
 }
 
-/** A setting that only the owner can vouch for. */
+/** A remedy that the site's owner must confirm, such as ignoring a cookie that was never compared. */
 interface Question extends Common {
   readonly kind: "question";
   /** The miss as it would be if the owner agrees. */
@@ -156,7 +156,7 @@ const mayGetLifetime = (one: RoutedMiss, evidence: Evidence): boolean =>
   one.route.ttl.maxSeconds === undefined &&
   !one.miss.withheld.some((name) => kindOfHeader(name) === "credential");
 
-/** The header that controls this cache, by its name in lower case. */
+/** The lower-case name of the header that controls caching for a miss, such as `cache-control`. */
 function controlOf({ miss, route }: RoutedMiss): string {
   const headers = responseOf(miss, []);
   const name = targetsOf(route).find((target) => selectDirectives(headers, [target]).targeted);

@@ -66,7 +66,7 @@ export function withSettings(
 export const mended = (one: RoutedMiss, remedies: readonly Remedy[], route: Route, evidence: Evidence): RoutedMiss =>
   remedies.reduce<RoutedMiss>((so, remedy) => (isSetting(remedy) ? so : remedy.mend(so, evidence)), { ...one, route });
 
-/** Returns the miss with the fewest remedies that make it a hit; undefined if none do. */
+/** Finds the fewest remedies that turn a miss into a hit; undefined if none do. */
 export function withRemedies(one: RoutedMiss, evidence: Evidence): RemediedMiss | undefined {
   const givesHit = (chosen: readonly Remedy[], before = one.route): boolean => {
     const remedies = guarded(chosen, one, evidence);
@@ -129,8 +129,8 @@ export function groupsOf(remedied: RemediedMisses, evidence: Evidence): Remedied
 }
 
 /**
- * If a path serves a page, drops its other misses (such as JSON) that need path-specific settings. Those would be
- * applied to the whole route, along with the page's.
+ * If a path's page needs `pageSeconds`, drops its other misses (such as JSON) that need path-specific settings. Those
+ * would be applied to the whole route, along with the page's.
  */
 function pagesAlone(ofPath: RemediedMisses): RemediedMisses {
   const isPage = ({ remedies }: RemediedMiss): boolean => remedies.includes(PAGE_LIFETIME);

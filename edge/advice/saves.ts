@@ -36,7 +36,7 @@ export function savesAt(url: string, causes: readonly string[]): Save[] {
   );
 }
 
-/** Where members change what only they see. */
+/** Matches paths at which logged-in users change only their own data, such as `/profile`. */
 const OWN_DATA = /\/_?(?:orders?|wishlist|(?:my-?)?accounts?|profile|me|preferences|password|o?auth2?)(?:[/.]|$)/i;
 
 /** Whether a URL is named like a login, a cart or a member's own data. */
