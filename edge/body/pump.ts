@@ -56,8 +56,8 @@ export async function pump(
 }
 
 /**
- * Waits one task, in which the waiting requests attach as readers. A buffer that cannot keep the whole body would
- * otherwise drop the first bytes, and each request would fetch from the origin again.
+ * Yields to the event loop once, so that waiting requests can attach as readers. A buffer that cannot keep the whole
+ * body would otherwise drop the first bytes, and each request would fetch from the origin again.
  */
 async function readersIn(after: After, buffer: BodyBuffer): Promise<void> {
   if (buffer.isRead || !(buffer.abandoned || flightMemory.isCrowded)) return;
