@@ -14,7 +14,7 @@ import { equalsFill } from "../sharing/suitability.ts";
 import { isCookie } from "../sharing/traits.ts";
 import { type VisitorInfo, visitorOf } from "../sharing/visitor.ts";
 
-/** A fill that stores only a 200, and not the refusal of an origin that demands a `Referer`. */
+/** The settings of an image's fill. It stores only a 200, and not the refusal of an origin that demands a `Referer`. */
 export const IMAGE_FILL = { cookies: [], like: { status: 200, allowsOrigins: false, vary: [] } } as const;
 
 /**

@@ -11,7 +11,7 @@ import type { RequestContext } from "../tier/wire.ts";
  */
 export const NEEDS_SCOUT = "needs-scout";
 
-/** What the ordinary rules know of an original. `shared`: it is stored, or was before. */
+/** What a shield knows about whether an original image may be shared. `shared`: it is stored, or was before. */
 export type OriginalStatus = "shared" | "scouted" | "private" | "doubted" | "unknown";
 
 /** The status of an original, from its shard's entry and hints. */

@@ -14,7 +14,7 @@ import { visitorOf } from "../sharing/visitor.ts";
 import type { UpstreamResponse } from "../tier/tier.ts";
 import { bornAtOfResponse } from "../upstream/origin-response.ts";
 
-/** A response for an image's URL without its size. */
+/** The response with an image as the origin sends it, before any resizing. */
 export type Original = Pick<UpstreamResponse, "status" | "headers" | "body" | "meta" | "requestAt" | "responseAt">;
 
 /** Why no rendition is made of an original. */

@@ -33,7 +33,10 @@ export function scoutFor(serving: AdmittedRequest, reply: RegionsReply): Admitte
   return { ...whole, sharing: { ...whole.sharing, original: "scouting" }, image: scout };
 }
 
-/** The second request for a rendition, unless its visitor keeps the scout's `reply`. */
+/**
+ * Returns the request for the rendition, to be repeated after its scout. Undefined if the visitor gets the scout's
+ * `reply` instead.
+ */
 export function afterScout({ image, admitted }: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   if (image?.kind !== "scout" || admitted.handling !== "lookup") return undefined;
   if (reply.kind === "refused" || reply.kind === "referral") return undefined;
@@ -44,14 +47,17 @@ export function afterScout({ image, admitted }: AdmittedRequest, reply: RegionsR
   return { ...rendition, sharing: { ...rendition.sharing, original: isOwn ? "scouted" : "shared" } };
 }
 
-/** Why the visitor gets the scout's response instead of a rendition. Undefined if that response is a public image. */
+/**
+ * Why the visitor gets the scout's response instead of a rendition. Undefined if that response is a suitable public
+ * image.
+ */
 export function objectionToScout(
   { whole, rendition }: Scout,
   given: Original,
   made: "own" | "shared",
 ): ImageReason | undefined {
   const { url, route, config } = whole.admitted;
-  // The response to a visitor's own range or condition stands for the whole picture.
+  // Judge a 206 or a 304 for the visitor's range or condition like a 200.
   const response = given.status === 206 || given.status === 304 ? { ...given, status: 200 } : given;
   const policy = policyOf(route, config.maxRetentionSeconds);
   const objection = objectionTo(response, {

@@ -20,8 +20,8 @@ import type { Original } from "./original.ts";
 import { afterScout, objectionToScout, scoutFor } from "./scout.ts";
 
 /**
- * The temporary reasons for serving an original instead of a rendition. Only these shorten the browser's TTL; otherwise
- * a new request would get the same original.
+ * The temporary reasons for serving an original instead of a rendition. Only these shorten the browser's TTL: after a
+ * permanent reason, a new request would get the original again.
  */
 export const PASSING_REASONS: readonly ImageReason[] = ["settling", "per-day", "failed", "slow", "unavailable"];
 

@@ -19,7 +19,10 @@ import { IMAGE_LIMITS } from "./limits.ts";
 
 /** A job holds its original, and a result of about that size at most. */
 const COPIES = 2;
-/** The memory first reserved for an original of unknown length. If it is longer, the maximum is reserved. */
+/**
+ * The length for which memory is first reserved if an original's length is unknown. A longer original needs memory for
+ * the largest allowed length.
+ */
 const USUAL_BYTES = 512 * KiB;
 /** A shard's first waiting job checks the memory at this interval, because objects cannot wake each other. */
 const POLL_MILLIS = 50;
@@ -131,8 +134,8 @@ export class Transformer {
   }
 
   /**
-   * The most memory that jobs and all other flights may hold together: half of the total. The rest is left for other
-   * requests.
+   * The most memory that jobs and all other flights may hold together: half of the flights' and entries' shares. The
+   * rest is left for other requests.
    */
   get #maxHeld(): number {
     const { held, free } = this.#ports.memory;
