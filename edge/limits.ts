@@ -68,7 +68,7 @@ export const EDGE_LIMITS = {
    * (upstream/only-once.ts). Visitors wait this long for an uncached page if their region is lost without a sign.
    */
   slowProbeMillis: 4_000,
-  /** A response that spends less than this on the way is never slow. */
+  /** A region's response never counts as slow if it spends less than this on the network. */
   slowFromMillis: 300,
   /** The most regions that one client's request tries. */
   regionAttempts: 3,
@@ -202,8 +202,8 @@ export const SHARD_LIMITS = {
    */
   invalidationTimeoutMillis: 3_000,
   /**
-   * How long after a shard has sent a response another tier may still release it. It covers any network path, but is no
-   * longer, because a purge must wait until such responses have expired.
+   * How long after a shard has sent a response another tier may still release it. That is just enough for any network
+   * path, because a purge counts as applied only once this time has passed for earlier responses.
    */
   sentValidMillis: 1_000,
   /**
@@ -215,6 +215,9 @@ export const SHARD_LIMITS = {
    * A URL that was changed by an unsafe method is not copied for this time, so the next change need not wait for edges.
    */
   changedUncopiedMillis: 60_000,
-  /** How long a shard waits for its hub before it goes on with what it knows (the route says how). */
+  /**
+   * Timeout for a shard's call to its hub, as for a lease, and for sending purges to a shield. Without a lease, the
+   * route decides what the shard may serve.
+   */
   syncTimeoutMillis: 1_500,
 } as const;
