@@ -18,7 +18,10 @@ import { LocalHub, LocalMeter, LocalShard, setAdvance } from "./local-clock.work
 
 /** The path at which a hub or meter learns of a jump. */
 const JUMPED_PATH = "/jumped";
-/** Calls that end by themselves within seconds. Others last as long as a fill or a purge's wait. */
+/**
+ * Matches the calls between nodes that end by themselves within seconds. Others last as long as a fill or a purge's
+ * wait.
+ */
 const SHORT_CALL = /\/(?:sync|exchange|apply|changed|counts|add)$/;
 
 let advancedMillis = 0;

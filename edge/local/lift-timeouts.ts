@@ -26,7 +26,7 @@ const LIFTED: readonly Lifted[] = [
     "turnTimeoutMillis",
     "storeReadMillis",
     "storeWriteMillis",
-    // This one is a number of attempts. Once it is lifted, the request's own time limit ends them.
+    // `regionSends` is a number of attempts. Once it is lifted, the request's own time limit ends them.
     "regionSends",
   ]),
   lifted(SHARD_LIMITS, [
