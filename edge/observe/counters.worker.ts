@@ -46,8 +46,8 @@ const newCounters = (region: RegionId): Counters => new Counters(crypto.randomUU
 // --- at the edge
 
 /**
- * An edge's counts for one region. Locally an isolate is edge and shard at once, so they are apart from the shards'
- * counts.
+ * An edge's counts for one region. They are kept apart from the shards' counts, because in the local run one isolate is
+ * both edge and shard.
  */
 interface EdgeCounts {
   readonly counters: Counters;
@@ -96,7 +96,10 @@ export function sendAlong(
   };
 }
 
-/** Pushes the edge's counts for a region once no request has taken them along for a while. `since`: now. */
+/**
+ * Pushes the edge's counts to a region's meter once no request to a shard has carried them for a while. `since` is the
+ * current time.
+ */
 export function pushWhenQuiet(since: EpochMillis, { region, env, waitUntil }: Background): void {
   const counts = edgeCounts(region);
   const delay = quietMillis(env);

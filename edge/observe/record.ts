@@ -125,7 +125,10 @@ export class RequestRecord {
     return `${this.request.received.url.split(":", 1)[0]}://${host}${path.split("?", 1)[0]}`;
   }
 
-  /** Whether the meter of `region` may learn its URL: it has a route, whose residency includes the region. */
+  /**
+   * Whether the meter of `region` may learn the request's URL: the request has a route, whose residency includes the
+   * region.
+   */
   mayBeNamedIn(region: RegionId): boolean {
     const { admitted } = this.request;
     return admitted.kind === "admitted" && admitted.route.residency?.includes(region) !== false;

@@ -30,9 +30,9 @@ export class Sampler {
   #clientTraces: Bucket | undefined;
 
   /**
-   * For how many requests this one stands in `meridian top`; 0 if it is not counted. All are counted while there are
-   * few. The share of a second follows from the requests in the second before, so of a sudden burst only the first
-   * requests are counted.
+   * The request's weight in `meridian top`, that is, how many requests it represents; 0 if it is not sampled. While
+   * there are few, all are counted. The sampling rate follows from the previous second, so of a sudden burst only the
+   * first requests are counted.
    */
   weigh(record: RequestRecord): number {
     const second = Math.floor(record.response.respondedAt / 1_000);
