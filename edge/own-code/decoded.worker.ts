@@ -16,7 +16,7 @@ import { bodyOf } from "../tier/message.worker.ts";
 /** A response as the team's code sees it, with headers that it may change. */
 export interface View {
   readonly shown: Response;
-  /** The body that `shown` began with. `clone` gives a response another one. */
+  /** The original body of `shown`. Calling `clone` on a response replaces its body. */
   readonly body: ReadableStream<Uint8Array> | null;
   /**
    * Converts the code's result, which still has `body` unread, back to the original form, such as the compressed bytes.

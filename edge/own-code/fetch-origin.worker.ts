@@ -19,8 +19,8 @@ export async function throughHook(hook: Hook, attempt: HookedAttempt): Promise<R
   const { request, isPassed } = attempt;
   // A QUERY has a body, so it could not be sent again.
   const original = isRead(request) ? originalOf(attempt) : undefined;
-  // Without stored original headers, a 304 would show the hook only some of them. So drop the conditions, unless the
-  // request is a pass.
+  // The cache relies on the hook's result, so the hook must see all headers. Without stored originals, a 304 would show
+  // only some. So drop the conditions, unless the request is a pass.
   const first = original === undefined && !isPassed ? without(CONDITIONS, request) : request;
   const result = await new HookRun(attempt, first, original).run(hook);
   if (result !== "needs-whole") return result;

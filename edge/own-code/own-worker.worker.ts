@@ -143,7 +143,10 @@ function forVisitor({ calls }: Visit, result: Response): Response {
 
 let hasWarned = false;
 
-/** Warns if a page was cached under another URL than the visitor's. Fragments that the code adds to it are not meant. */
+/**
+ * Warns if the team's code cached a page under another URL than the visitor's. Requests for fragments of the page do
+ * not count.
+ */
 function warnOfChangedUrl({ request, calls }: Visit, result: Response): void {
   if (hasWarned || request.method !== "GET" || calls.every((call) => call.request === request)) return;
   const idOf = ({ headers }: Response): string | null => headers.get("meridian-request-id");

@@ -9,7 +9,10 @@ import { readContentRange } from "../http/range.ts";
 import { HOOK_HEADERS, mergeNotModified } from "../http/validate.ts";
 import { byteStream, copyHeaders, type View, withBody } from "./decoded.worker.ts";
 
-/** Longer headers are not stored twice. Such a response is fetched again when it has expired. */
+/**
+ * The most characters of an origin's headers that are stored beside the hook's. A response with more is fetched in full
+ * when it has expired.
+ */
 const ORIGINAL_CHARACTERS = 8 * KiB;
 
 export const CONDITIONS = ["if-none-match", "if-modified-since"] as const;
