@@ -55,7 +55,8 @@ export class OwnRing {
 
   /**
    * The shard that owned `key` before the ring's last change, and may still have its response; undefined if that is
-   * this shard. Without a known change it is the current owner, because the caller may already use a newer ring.
+   * this shard. Without a known change it is the current owner, because the request's sender may already use a newer
+   * ring.
    */
   earlierOwner(key: string): number | undefined {
     this.#read();
