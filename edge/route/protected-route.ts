@@ -2,9 +2,10 @@
 // route, `//vip/a`, `/vip%2Fa`, `/x/..%5Cvip/a` or `/VIP/a` would reach the same page unprotected, and
 // `/static/..%2Faccount` would store a personal page.
 // **Decided**: if any reading of the path (folded-path.ts) belongs to a protected route, that route applies, with the
-// path as written. So names that really contain `%2F`, `;` or capitals still work. The request is refused (400) only if
-// two protected routes match and neither can replace the other. `strictPaths: false` turns this off. A site-wide guard,
-// such as a password, makes a route protected only against routes that disable that guard or use their own password.
+// path as written. So names that really contain `%2F`, `;` or capitals still work; at worst they are protected too. The
+// request is refused (400) only if two protected routes match and neither can replace the other. `strictPaths: false`
+// turns this off, for origins that read paths in only one way. A site-wide guard, such as a password, makes a route
+// protected only against routes that disable that guard or use their own password.
 // **Decided**: a final slash never changes the route, because `/products` may need another key and TTL than
 // `/products/*`. The request must pass the guards of both routes instead.
 
@@ -127,7 +128,7 @@ export function guardsBySlash(routes: readonly Route[], route: Route, subject: R
       if (!hasOwnGuard(guard) && keepsSiteGuards(route, guard, subject)) continue;
       if (firstMatch(folding.routes, subject, (one) => one.small(other)) !== guard) continue;
       const hasOwnRoute = folding.routes.some((one) => one.route === route && one.exact.has(path) && !one.small(other));
-      // The site's page `/downloads` is no part of a bucket's `/downloads/*`.
+      // Require the guard's origin: the site's page `/downloads` is no part of a bucket's `/downloads/*`.
       const isOfOrigin = (one: FoldedRoute): boolean => one.route.origin === guard.origin && one.small(path);
       if (!hasOwnRoute && (exact.has(other) || firstMatch(folding.routes, subject, isOfOrigin))) found.add(guard);
     }
@@ -206,8 +207,8 @@ function fold(routes: readonly Route[]): Folding {
 }
 
 /**
- * The readings of a pattern, with its `*` unchanged. Unprotected routes have few, so that they never hide a protected
- * one behind them.
+ * The ways in which an origin may read a pattern, with its `*` unchanged. An unprotected route gets only a few, so that
+ * it never hides a later protected route.
  */
 function readingsOfPattern(pattern: string, route: Route): string[] {
   const [open, end] = [pattern.startsWith("*") ? "*" : "", pattern.endsWith("*") && pattern.length > 1 ? "*" : ""];

@@ -29,7 +29,7 @@ export type AvoidedBecause = "lost" | "slow";
 interface Pause {
   /** How many times in a row the region has been avoided, including this one. */
   readonly count: number;
-  /** When the first of these consecutive pauses began. */
+  /** When the first of the region's consecutive pauses began. */
   readonly since: EpochMillis;
   readonly because: AvoidedBecause;
   readonly from: EpochMillis;

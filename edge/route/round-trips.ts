@@ -71,7 +71,10 @@ export class RoundTrips {
 
 const keyOf = ({ code }: DataCentre, shield: RegionId | undefined): string => `${code} ${shield}`;
 
-/** A faster response counts at once, and a slower trip only if all responses of a round were slower. */
+/**
+ * Updates a region's round trip with a sample. A faster sample counts at once. The trip becomes slower only if all
+ * samples of a measuring period were slower.
+ */
 function measured(trip: KnownTrip, { roundTrip, at }: TripSample): KnownTrip {
   const { since = at, responses = 0, fastest = roundTrip } = trip.round ?? {};
   const round = { since, responses: responses + 1, fastest: millis(Math.min(fastest, roundTrip)) };

@@ -7,7 +7,10 @@ import { roundTrip } from "../../config/runtime/geo/distance.ts";
 import type { Trip } from "../../config/runtime/geo/expected-trip.ts";
 import type { Coordinates, RegionId } from "../../config/runtime/geo/regions.ts";
 
-/** How much farther than the nearest a region may be, and still be preferred for lying on the way to the shield. */
+/**
+ * How much longer than the shortest a region's round trip may be, if it is to be preferred for lying on the way to the
+ * shield.
+ */
 export const ALMOST_AS_NEAR_MILLIS = 10;
 
 /** The trips, best first; equal ones in their given order. `placeOf`: where a region's shards run. */

@@ -100,7 +100,8 @@ function placeOfCountry(code: string | undefined, source: Place["source"]): Plac
 
 /**
  * The last resort for a client's place: the region's coordinates, without a country, since keys and preferences would
- * rely on that. Without a region it is western Europe, near the centre of the world's land, which minimises the error.
+ * rely on that. Without a region it is western Europe, near the centre of the hemisphere with the most land, which
+ * minimises the error.
  */
 const placeOfRegion = (region: RegionId | undefined): Place => ({
   coordinates: REGIONS[region ?? "weur"].place,
