@@ -76,7 +76,10 @@ export class LargeResponse {
   readonly #request: TierRequest;
   readonly #manifest: ManifestResponse;
   readonly #isLast: boolean;
-  /** Segments that this response had fetched before it read them. They are stored by then. */
+  /**
+   * The segments that `#isReplaced` fetched early. They count as fetched, although they are stored by the time they are
+   * read.
+   */
   readonly #fetchedEarly = new Set<number>();
 
   /** `manifest`: a shard's response to `request`. `isLast`: the request fails if the object was replaced. */

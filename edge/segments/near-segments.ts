@@ -38,7 +38,7 @@ export class NearSegments {
   /** The segments that the store's list names, if this response has read that list. */
   #listed: ReadonlySet<number> | undefined;
 
-  /** `name`: that of the manifest's fill. `freshFor`: how long the manifest can still be used. */
+  /** `name` identifies the fetch of the manifest. `freshFor`: how long the manifest can still be used. */
   constructor(ports: NearPorts, name: string, set: SegmentSet, freshFor: Millis) {
     this.#ports = ports;
     this.#name = name;

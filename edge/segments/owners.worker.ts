@@ -20,7 +20,10 @@ import { knownNodes } from "../upstream/known-nodes.worker.ts";
 import type { EdgeSegmentPorts } from "./large-response.ts";
 import { ownedKey } from "./segments.ts";
 
-/** The ports for one request. Without `waitUntil` it is no client's, and its bytes are not counted. */
+/**
+ * The functions by which one request gets its segments. `waitUntil` is absent if no client sent the request, and its
+ * bytes are then not counted.
+ */
 export function segmentPorts(
   env: Environment,
   { admitted, headers }: AdmittedRequest,

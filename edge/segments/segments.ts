@@ -12,8 +12,8 @@ import { tagOfSegments } from "../sharing/ranges.ts";
 import type { SegmentRequest, SegmentSet } from "../tier/wire.ts";
 
 /**
- * The size of a large object's segments, which are placed and fetched separately. Sizes from 0.5 to 2 MiB cost few
- * hits.
+ * The size of a large object's segments, which are placed and fetched separately. Sizes from 0.5 to 2 MiB hardly lower
+ * the hit ratio.
  */
 export const SEGMENT_BYTES = 1 * MiB;
 /**
