@@ -28,7 +28,7 @@ export class KnownVersions {
   readonly #versions = new Map<VersionId, WholeVersion>();
   readonly #onSpelling: () => void;
 
-  /** `onSpelling` is called when the rules have changed by which purged URLs are spelt. */
+  /** `onSpelling` is called when a version is added, whose key rules may normalize purged URLs differently. */
   constructor(compiled: Config, onSpelling: () => void = () => undefined) {
     this.#compiled = compiled;
     this.#onSpelling = onSpelling;
