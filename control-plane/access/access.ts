@@ -9,7 +9,7 @@ import type { TokenRights } from "../purge/event.ts";
 import { parseHostScope } from "../purge/scope.ts";
 import { webhookError } from "./webhook.ts";
 
-/** The most tokens in the secret API_TOKENS. Each request is compared with all of them. */
+/** The most tokens in the secret API_TOKENS, and below, hosts per token. Each request is compared with every token. */
 export const MAX_API_TOKENS = 256;
 const TOKEN_HOSTS = 256;
 
@@ -76,8 +76,9 @@ export function parseTokens(json: string): ParsedTokens {
 }
 
 /**
- * Parses the temporary token (`digest:expiry`) with which `deploy` purges and requests a site before taking over its
- * traffic. `deploy` may have no other token. This is safe: anyone who can set the variable can also replace the code.
+ * Parses the variable (`digest:expiry`) that defines `deploy`'s temporary token. With it, `deploy` purges and
+ * prefetches a site before taking over its traffic, even if the user has no API token. Anyone who can set the variable
+ * could also replace the code.
  */
 export function runTokenIn(variable = ""): TokenRecord | undefined {
   const [, sha256, expiry] = /^([0-9a-f]{64}):(\d+)$/.exec(variable) ?? [];
