@@ -50,7 +50,7 @@ function messageTypes(): string {
   return [...declared.values()].join("\n");
 }
 
-/** Writes the client's `.d.ts` files to `dist/`. */
+/** Writes the client's type declarations to `dist/`. */
 function declareClient(): void {
   const folder = mkdtempSync(join(tmpdir(), "meridian-client-"));
   try {

@@ -118,7 +118,7 @@ export class MeridianClient {
     if (response.status === 200) return receipt;
     if (request.timeoutSeconds === undefined && receipt.edgeLeasesUntil !== undefined) {
       const longer = { ...request, timeoutSeconds: CLIENT_LIMITS.clientEdgeLeasesSeconds };
-      // A failure is ignored: the purge is already accepted, as the error below reports.
+      // A failure of this second wait is ignored: the purge is already accepted, as the error below reports.
       const later = await this.#purge(longer).catch(() => undefined);
       if (later !== undefined) return later;
     }

@@ -70,7 +70,8 @@ export function diversionOf(
   sent: Partial<ServiceToken> | undefined,
   names: ServiceTokenNames,
 ): Diversion | undefined {
-  // A browser reports a redirect as status 0. The page came from the API's origin, so a wrong address is not the cause.
+  // A browser reports a redirect as status 0. The dashboard is served from the API's own address, so the redirect must
+  // be to Access's login.
   if (status === 0) {
     const summary = "Your Cloudflare Access session has ended.";
     return { code: "access-refused", summary, advice: "Reload the page to log in." };

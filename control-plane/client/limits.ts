@@ -5,7 +5,7 @@ export const CLIENT_LIMITS = {
   clientAttempts: 4,
   /** The pause before the second attempt; it doubles for each one after that, and half of it is random. */
   clientPauseMillis: 500,
-  /** The longest pause between attempts. Only the relay retries often enough to reach it. */
+  /** The cap on the doubling pause between attempts. Only the relay retries often enough to reach it. */
   clientLongestPauseMillis: 10_000,
   /** The longest `Retry-After` that the relay obeys. */
   clientLongestRetryAfterMillis: 60_000,
@@ -17,7 +17,10 @@ export const CLIENT_LIMITS = {
   clientPrefetchMillis: 300_000,
   /** Timeout for a refill, which the API ends after a minute. */
   clientRefillMillis: 90_000,
-  /** The extra wait for edges' long leases, if a purge sets no `timeoutSeconds`. It is the API's maximum. */
+  /**
+   * How much longer a purge without `timeoutSeconds` waits if edges still hold long leases. It is the API's maximum
+   * timeout.
+   */
   clientEdgeLeasesSeconds: 60,
   /** How long a site's request waits for its purge. A purge is usually complete within 2.5 seconds. */
   sitePurgeWaitMillis: 3_000,
@@ -26,8 +29,8 @@ export const CLIENT_LIMITS = {
   /** The longest Next.js tag, as the API limits it. A longer tag is truncated, and so matches more. */
   nextTagCharacters: 1_024,
   /**
-   * The longest list of a page's tags: nginx accepts 4 KiB of headers. A page with a longer list is purged by every
-   * revalidation.
+   * The most characters in a page's tag header: nginx accepts 4 KiB of headers. A page with more gets the catch-all tag
+   * `next-any` instead.
    */
   nextTagHeaderCharacters: 2_048,
 } as const;

@@ -83,7 +83,7 @@ export function nextCacheHandler<Handler extends new (context: never) => object>
     }
 
     override async revalidateTag(tags: string | string[], durations?: NextDurations): Promise<void> {
-      // `durations` is withheld: Next would otherwise serve the old page when Meridian refreshes it.
+      // `durations` is not passed on: with it, Next would serve its stale page when Meridian refetches it.
       await super.revalidateTag(tags);
       if (tags.length > 0) await purges?.purge(purgeOfTags(site, [tags].flat(), durations));
     }

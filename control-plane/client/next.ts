@@ -24,7 +24,7 @@ export const nextPrefetchHeaders = {
   headers: [{ key: TAG_HEADER, value: ANY_TAG }],
 };
 
-/** How long Next may still serve what a revalidation names, in seconds. */
+/** For how many seconds Next may still serve the old pages after a revalidation. */
 export interface NextDurations {
   readonly expire?: number;
 }
@@ -68,8 +68,8 @@ export function purgeOfTags(
 
 /** The purge for `res.revalidate()`, by the key of the entry that it replaced. The Pages Router sends no tags. */
 export function purgeOfPage(site: string, key: string): Omit<PurgeRequest, "dryRun"> {
-  // Newer versions of Next begin a key with the route, up to `/$`. The key of `/` is `/index`, and that of `/index` is
-  // `/index/index`.
+  // Turns Next's cache key into a path. Newer versions put the route first, up to `/$`. The key of `/` is `/index`, and
+  // that of `/index` is `/index/index`.
   const path = key.replace(/^\/[^/]+\/[A-Z_]+\/[0-9a-f]+\/\$/, "").replace(/^\/index(?=\/|$)/, "");
   // Keys include the default locale, and URLs do not.
   const withoutLocale = path.replace(/^\/[a-z]{2}(?:-\w{2,4})*(?=\/|$)/, "");
@@ -99,7 +99,8 @@ const spelled = (tags: readonly string[]): string[] =>
 
 function pathsIn(tags: readonly string[]): string[] {
   const paths = tags.flatMap((tag) => PATH_TAG.exec(tag)?.[1] ?? []);
-  // Cuts a path before a dynamic segment (`/[slug]`), a group (`/(shop)`) or a query, so that it works as a prefix.
+  // Cuts a path to a usable prefix: before a dynamic segment (`/[slug]`), a group (`/(shop)`, which URLs omit) or a
+  // query.
   return [...new Set(paths.map((path) => path.replace(/(?:\/[[(@]|[?#]).*$/, "") || "/"))];
 }
 

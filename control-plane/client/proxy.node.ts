@@ -22,7 +22,8 @@ function isUsable(address: string): boolean {
   try {
     const { protocol, username, password, pathname, search, hash } = new URL(address);
     decodeURIComponent(`${username}:${password}`);
-    // An `@` here means an unescaped `/`, `?` or `#` in the password, whose beginning would be printed as the port.
+    // An `@` after the host means that the password has an unescaped `/`, `?` or `#`. Its start would be parsed as the
+    // port, and leak into messages.
     return /^(?:https?|socks5?):$/.test(protocol) && !`${pathname}${search}${hash}`.includes("@");
   } catch {
     return false;

@@ -1,5 +1,5 @@
-// Messages about a refill's result, for the client, the command line, the Action and the dashboard. They request a
-// refill after they have the purge's receipt, so a refill that fails cannot hide the purge.
+// Messages about a refill's result, for the client, the command line, the Action and the dashboard. All of them request
+// a refill after they have the purge's receipt, so a refill that fails cannot hide the purge.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { PrefetchResult } from "../api/prefetch/lines.ts";

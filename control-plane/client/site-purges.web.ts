@@ -35,8 +35,8 @@ export class SitePurges {
   }
 
   /**
-   * Purges the whole site, retrying until accepted. A call during an attempt causes another attempt, because the first
-   * may predate its change.
+   * Purges the whole site, retrying until the API accepts it. A call during an attempt causes one more, because the
+   * running attempt may predate the caller's change.
    */
   async purgeAll(reason: string): Promise<void> {
     this.#due = reason;

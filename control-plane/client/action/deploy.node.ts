@@ -70,7 +70,7 @@ async function deploy(): Promise<void> {
   if (omitted > 0) annotate("warning", `At least ${omitted} URLs of the sitemap were not warmed: it has too many`);
 }
 
-/** Refills, and returns how many responses are warm. */
+/** Fetches the `count` most requested URLs that these purges match, and returns how many responses are warm. */
 async function refill(client: MeridianClient, purges: readonly string[], count: number): Promise<number> {
   const result = await client.refill(purges, count);
   const errors = refillErrors(result);
@@ -135,7 +135,7 @@ try {
   await deploy();
 } catch (error) {
   const message = error instanceof Error ? error.message : String(error);
-  // The note is repeated, because a run's summary shows only annotations.
+  // The error repeats the note on the proxy, because a run's summary on GitHub shows only annotations.
   const mayBeProxy = proxyNote !== undefined && error instanceof MeridianError && error.code === "unreachable";
   annotate("error", mayBeProxy ? `${message}\n${proxyNote}` : message);
   process.exitCode = 1;
