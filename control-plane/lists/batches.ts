@@ -7,13 +7,17 @@ import { SCOPE_FIELDS } from "../purge/scope.ts";
 import { type Listed, type ListWarning, leftOut, siteOf } from "./scopes.ts";
 
 /**
- * The scopes in each batch of a list that needs several. The API allows this many in five seconds, so progress shows.
+ * The batch size for a list that is too long for one purge. At the API's rate limit a batch takes five seconds, so the
+ * user sees progress.
  */
 const BATCH_SCOPES = 2_500;
 /** The most characters in a batch's scopes. It leaves room for the rest of a 1 MiB body. */
 const BATCH_CHARACTERS = 1_000 * KiB;
 
-/** With this many refused sites, a table is assumed to hold arbitrary links rather than a few image hosts. */
+/**
+ * If the API refuses this many different sites in a table's secondary columns, those are assumed to hold arbitrary
+ * links, not a few image hosts.
+ */
 const FOREIGN_SITES = 5;
 
 /** Scopes as the API's body takes them. */
@@ -76,8 +80,8 @@ export function withoutForeignHosts(
   const refused = errors.map(({ pointer }) => scopeAt(batch, pointer));
   if (code !== "host-not-allowed" || refused.length === 0 || !refused.every(mayBeForeign)) return undefined;
   const sites = new Set(refused.map(({ value }) => siteOf(value)));
-  // The API lists only its first errors. If they name many sites, all URLs that may be foreign are dropped, to save
-  // calls.
+  // The API lists only its first errors. If those name many sites, all URLs that may be foreign are dropped at once: a
+  // call for each further host would take too long.
   const hasAll = errors.length < LIMITS.problemErrors || sites.size < FOREIGN_SITES;
   const isForeign = (scope: Listed): boolean => mayBeForeign(scope) && (!hasAll || sites.has(siteOf(scope.value)));
   const warnings = leftOut(scopes.filter(isForeign), "it is not purged, because the token is not for its host");

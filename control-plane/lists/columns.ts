@@ -1,7 +1,7 @@
-// Extracts URLs, tags, hosts and prefixes from a table's cells or from JSON records. Every URL is taken, because one
-// too many costs only a fetch. A tag, host or prefix beside a URL counts only if its column has no free text, because
-// it may be a page's title. Invariant: a cell that looks like an item is taken, gets a warning, or makes the list
-// invalid.
+// Extracts URLs, tags, hosts and prefixes from a table's cells or from JSON records. Every cell that is a URL is taken,
+// because one too many costs only a fetch. A tag, host or prefix beside a URL counts only if its column has no free
+// text, because it may be a page's title. Invariant: a cell that looks like an item is taken, gets a warning, or makes
+// the list invalid.
 
 import { type Item, type ItemKind, isPlain, isScope, seemsUrl } from "./items.ts";
 import {
@@ -56,8 +56,8 @@ export function hasUrl(cell: string): boolean {
 const hasScope = (cell: string): boolean => /^(?:prefix|tag|host):/i.test(withoutMarks(cell));
 
 /**
- * A table's main URL columns: `url` rather than `image_url`, or without such a heading those with the most URLs. Their
- * hosts count as the site's, and an invalid URL in them makes the list invalid.
+ * The indices of a table's main URL columns, chosen by heading (`url` rather than `image_url`), or else by having the
+ * most URLs. Their hosts count as the site's, and an invalid URL in them makes the list invalid.
  */
 export function ownColumns(names: readonly string[], rows: Rows): number[] {
   const cells = rows.flat();
@@ -110,7 +110,7 @@ export class TableScopes {
       const isOwn = this.#own.has(cell.column);
       const items = this.#itemsOf(cell);
       if (items === undefined && isOwn && seemsItem(cell.text)) return refusal(this.#positionOf(cell), NO_URL);
-      // A tag, host or prefix that replaces the row's URL cannot be a title.
+      // A tag, host or prefix may be a page's title, unless it stands in a main column in place of the row's URL.
       const isDoubtful = items?.some(isScope) === true && !(isOwn && (!hasUrls || hasUrl(cell.text)));
       if (items === undefined || (isDoubtful && !items.every(isPlain))) {
         this.#passOver(cell);

@@ -6,7 +6,10 @@ import { parseJson } from "../../config/runtime/parse-json.ts";
 
 /** The most levels of nested quotes that are removed, as for code in a spreadsheet's cell. */
 const NESTED_QUOTES = 4;
-/** How far the search for a closing quote goes. Without a limit, a line of quotes takes quadratic time. */
+/**
+ * The most characters, and below, inner quotes, that the search for a closing quote passes. Otherwise a line of quotes
+ * takes quadratic time.
+ */
 const QUOTED_ITEM_CHARACTERS = 32_768;
 const INNER_QUOTES = 64;
 
@@ -18,7 +21,7 @@ export interface Item {
   readonly text: string;
   /** The label written before the item, such as `tag: `. */
   readonly label?: string | undefined;
-  /** The item is a whole cell, argument or JSON string, so separators in it belong to it. */
+  /** The item comes from a cell, an argument or a JSON string, so a separator in its text does not end it. */
   readonly isDelimited?: boolean;
   /** Other texts that the user may have meant, such as this item joined with the next. */
   readonly rivals?: readonly string[];
@@ -85,7 +88,7 @@ function partsIn(text: string, usual: ItemKind, depth: number): LinePart[] {
       continue;
     }
     const end = endOfItem(text, start, depth);
-    // A quote without its partner is from a cell of several lines.
+    // Strips an unmatched opening quote, which comes from a cell of several lines.
     const url = text.slice(start, end).replace(/^["'`“‘„«<]+/, "");
     at = end;
     if (label === undefined && !BEGINNING.test(url)) {
@@ -97,7 +100,7 @@ function partsIn(text: string, usual: ItemKind, depth: number): LinePart[] {
       wordEnd = next(/\s/g, text, start);
       ends.push(wordEnd);
     }
-    // A query may contain a list of URLs, so a later end is possible too.
+    // A query may contain a list of URLs, so this URL may also extend over the next item.
     if (url.includes("?")) ends.push(Math.min(wordEnd, next(END, text, end + 1)));
     // Quoted words after a URL may belong to its query or file name.
     const hasWords = parts.length === 0 && /^ [([]?["'`“‘„«](?!https?:|\/)/i.test(text.slice(end, end + 9));
@@ -130,7 +133,7 @@ function endOfItem(text: string, start: number, depth: number): number {
   return end;
 }
 
-/** Whether a part is labelled `prefix:`, `tag:` or `host:`, and so covers more than one URL. */
+/** Whether a part is labelled `prefix:`, `tag:` or `host:`, and so may cover more than one URL. */
 export const isScope = (part: Item | LinePart): part is Item & { readonly label: string } =>
   part.kind !== "text" && part.kind !== "url" && part.label !== undefined;
 

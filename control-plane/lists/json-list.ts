@@ -76,7 +76,8 @@ class JsonList {
     if (all !== undefined) return this.#refusal(all[0], "a list cannot name everything; use --everything");
     const lists = members.filter(([, value]) => Array.isArray(value));
     const hasUrls = lists.some(([name]) => (MEMBERS.get(name) ?? "tag") !== "tag");
-    // The object is one page's record, so its tags only describe that page.
+    // An object with a URL but no list of scopes is one page's record. Its tags describe that page, and are not to be
+    // purged.
     if (!hasUrls && members.some(([name, value]) => name !== "reason" && hasUrl(textOf(value)))) {
       return this.#array([object], this.#usual);
     }
@@ -143,7 +144,10 @@ class JsonList {
 
 const textOf = (value: unknown): string => (typeof value === "string" ? value : "");
 
-/** The strings in a record, each with its member's path. A top-level array's paths are column numbers. */
+/**
+ * All strings nested in a record, each with its member's path, such as `image.url`. If the record is an array, the
+ * paths are column numbers.
+ */
 function* stringsOf(value: unknown, path = "", depth = 0): Iterable<readonly [path: string, text: string]> {
   if (typeof value === "string") yield [path, value];
   if (typeof value !== "object" || value === null || depth > NESTED_MEMBERS) return;

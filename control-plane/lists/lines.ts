@@ -13,8 +13,8 @@ import { urlOfLine, withWholeLines } from "./whole-lines.ts";
 const RECOGNISED_CHARACTERS = 4_096;
 
 /**
- * Formats that are refused, each with its message. In logs and redirect rules, a path does not belong to the URL beside
- * it.
+ * Formats that are refused as lists, each with its message. Logs and redirect rules would be misread: their paths are
+ * not on the site of the URL beside them.
  */
 const OTHER_FORMATS: readonly (readonly [sign: RegExp, why: string])[] = [
   [/[^\P{Cc}\t]/u, CONTROL_CHARACTERS],
@@ -79,7 +79,8 @@ export function readLines(text: string, options: ListOptions, readTable: TableRe
 }
 
 /**
- * Adds to a table without a heading the URLs found by reading it as lines, because a separator may be part of a URL.
+ * Merges two readings of a text without a heading: the table's scopes, plus the URLs found line by line. An apparent
+ * column separator may be part of a URL.
  */
 function withUrlsOf(table: ReadList, lines: ReadList): ReadList {
   if (table.kind === "invalid" || lines.kind === "invalid") return table;

@@ -37,7 +37,8 @@ function withoutNote(text: string): string {
   if (/^\S+ .*\.[a-z]\w{1,4}$/i.test(text)) return text;
   const word = text.split(/\s/, 1)[0] ?? "";
   const separator = word.search(/[,;|]/);
-  // A separator between digits, or before `_`, a later slash or the query, is likely the URL's own.
+  // A separator probably belongs to the URL if it is between digits, directly before `_`, or followed later by a slash
+  // or a query.
   if (separator < 0 || /^\d.\d|^.._|^..[^/?]*[/?]/.test(word.slice(separator - 1))) return word;
   return word !== text || /[,;|]\d[\d.%]{0,20}$/.test(word) ? word.slice(0, separator) : word;
 }

@@ -18,7 +18,7 @@ const UNQUOTED_TABS: Dialect = { delimiter: "\t", quoteChar: "\0" };
 
 const BROKEN_QUOTES = 'a quoted cell does not end; within quotes, write " twice';
 
-/** A scope as operators write it. A title such as "Tag: news" is none. */
+/** Matches a deliberate scope such as `tag:news`, but not a page title such as "Tag: news". */
 const NAMED_SCOPE = /^\s*(?:prefix|tag|host):\s*\S+\s*$/;
 
 interface TableRow extends ListPosition {
@@ -105,7 +105,10 @@ function layoutOf(text: string, dialect: Dialect): TableLayout | undefined {
   return isHeading && !hasNumber ? { dialect, first: heading, hasHeading: true, sample: body } : undefined;
 }
 
-/** The first line with an item. The lowest wins, because a wrong separator mistakes rows for a heading. */
+/**
+ * The number of the first line with an item. The layout with the lowest is preferred, because a wrong separator
+ * mistakes data rows for a heading.
+ */
 const startOf = ({ sample }: TableLayout): number => sample[0]?.line ?? 0;
 const urlsOf = ({ sample }: TableLayout): number => sample.flatMap(({ cells }) => cells.filter(hasUrl)).length;
 const isFilled = (cell: string): boolean => cell.trim() !== "";

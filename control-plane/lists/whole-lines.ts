@@ -27,7 +27,8 @@ export function withWholeLines(list: ReadList, lines: readonly ListPosition[], o
     const value = urlOfLine(written, options);
     return value === undefined ? [] : [{ value, line, hasSeparator: /[,;|]/.test(written) }];
   });
-  // A line without a separator shows that the list is no table. Whole lines are then likelier than their parts.
+  // If every line is a URL and one has no separator, the list is no table. Whole lines are then likelier than their
+  // parts.
   const isPlain =
     wholes.length === lines.length &&
     wholes.some(({ hasSeparator }) => !hasSeparator) &&
