@@ -115,8 +115,8 @@ export interface TokenGrant extends TokenRights {
 export interface TokenEvent extends Logged, Requested, TokenGrant {
   readonly kind: "token";
   /**
-   * The names of the token's creator, that token's creator, and so on. They trace what a stolen token has led to, even
-   * after those in between have ended. Absent if the creator was not created at run time.
+   * The names of the chain of tokens that created this one, ending with its direct creator. They show which tokens
+   * descend from a stolen one, even if those in between have ended. Absent if the creator was not created at run time.
    */
   readonly creators?: readonly string[];
 }
@@ -143,7 +143,10 @@ export interface RequestEvent extends Logged, Requested {
   readonly action: string;
   /** `started` for a prefetch, or the error code of a refused request. */
   readonly outcome: string;
-  /** How many identical requests the event stands for. */
+  /**
+   * How many requests the event stands for. A requester's refusals are sampled, so this includes those that were not
+   * logged.
+   */
   readonly count: number;
 }
 
@@ -161,8 +164,8 @@ export interface ActivationEvent extends Logged, Requested {
   readonly region: RegionId;
   readonly version: VersionId;
   /**
-   * The name of the deployed code's built-in settings when the event was logged. A later deploy that changes them
-   * overrides the event.
+   * Identifies the configuration that was compiled into the code when the event was logged. A later deploy that changes
+   * it overrides the event.
    */
   readonly compiled: string;
   readonly reason?: string;

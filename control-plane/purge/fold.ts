@@ -3,9 +3,9 @@
 // each node can fold independently.
 //
 // **Decided**: a scope is folded into the narrowest host that covers a fair share of all scopes. The largest groups go
-// first, and only their older halves. So a token's purges are folded within its hosts, even across thousands of
-// subdomains. Public suffixes come last: no site's fold reaches beyond its own names. Tags have no host, and are folded
-// into stems (stems.ts).
+// first, and only their older halves. So the purges of a token that is limited to hosts are folded within those, even
+// across thousands of subdomains. Public suffixes come last: no site's fold reaches beyond its own names. Tags have no
+// host, and are folded into stems (stems.ts).
 
 import type { Scope } from "./event.ts";
 import { hostsOf, parentsOf } from "./purge-target.ts";
@@ -17,12 +17,14 @@ export interface Fold {
   readonly members: readonly number[];
 }
 
-/** What scopes were folded into. */
+/** The kind of wider scope into which scopes were folded. */
 export type FoldedInto = "host" | "subdomains" | "tags" | "everything";
 
 export const foldedInto = (host: string): FoldedInto => (host.startsWith("*.") ? "subdomains" : "host");
 
-/** The share of all scopes that a host must cover to replace them, tried in turn. */
+/**
+ * The fraction of all scopes that a host must cover to replace them. Each is tried in turn until some host qualifies.
+ */
 const SHARES = [1 / 64, 1 / 1024, 0];
 
 /** The host scopes that cover `scope`, the narrowest first. Top-level wildcards such as `*.com` are excluded. */
@@ -60,7 +62,7 @@ export function planFolds(scopes: readonly Scope[], wanted: number): readonly Fo
       if (group === undefined) groups.set(host, [index]);
       else group.push(index);
     }
-    // A wildcard host is skipped if narrower hosts have taken too many of its scopes.
+    // A wildcard host is skipped if too few scopes remain for it, because the others went to narrower hosts.
     const largeEnough = [...groups].filter(([host, { length }]) => length + (present.has(host) ? 1 : 0) >= min);
     const folds = largest(largeEnough.sort(bySize), present, wanted);
     if (folds.length > 0) return folds;

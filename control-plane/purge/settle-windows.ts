@@ -1,7 +1,8 @@
 // Settle windows: periods in which this node does not store a purged scope's responses, because the origin may lag. A
 // window opens when the node learns of a purge with a settle time, and runs by this node's clock. If it expired long
 // ago by the accepting hub's clock, it is not opened, so that a node started a day later keeps caching. Too many
-// windows are merged by host (fold.ts), or else into one short window over everything.
+// windows are merged by host (fold.ts), which may prevent too much storing, never too little. Those that no host covers
+// become one short window over everything.
 
 import { LIMITS } from "../../config/limits.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";

@@ -1,7 +1,7 @@
 // Settle times, for origins that lag: for a while after a purge, fetched responses are stored only if they are new
 // enough. This file merges a scope's settle times, hub by hub. It drops those that had ended when their hub logged its
-// newest one, and those that end before an unconditional one. Neither rule reads a clock, so merging is commutative,
-// associative and idempotent. Only the purge set decides whether a stored response is valid.
+// newest one, and those that end before one without `minVersion`. Neither rule reads a clock, so merging is
+// commutative, associative and idempotent. Only the purge set decides whether a stored response is valid.
 
 import { unmarked } from "../../config/runtime/http/marked-tag.ts";
 import { type EpochMillis, epochMillis, type Seconds, seconds } from "../../config/runtime/units.ts";

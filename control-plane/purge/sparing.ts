@@ -26,7 +26,8 @@ export function dotsOfPurge(
 }
 
 /**
- * Those of a matching scope's purges that apply to this response: all, except any that spare it as an immutable file.
+ * Selects which of a scope's purges apply to a matching response. For an immutable file, purges with `keepImmutable`
+ * are left out.
  */
 export function dotsFor(target: Pick<PurgeTarget, "isImmutable">, purges: Purges): PurgeDots {
   // mutant: nothing-is-spared

@@ -4,7 +4,7 @@
 
 /** A stem ends with a separator, or before the number in `p7-en` or `shop:p7`. */
 const STEM_END = /[^a-z0-9]+|^[a-z]+(?=[0-9])|[a-z](?=[0-9]+$)/g;
-/** The most stems of a tag, which bounds its look-ups. */
+/** The most stems of one tag. This and `STEM_CHARACTERS` bound the look-ups for a tag. */
 const STEMS_PER_TAG = 8;
 const STEM_CHARACTERS = 128;
 /** The share of all tags that a stem must cover. Each fold rebuilds the set, so it must free enough room. */

@@ -15,7 +15,7 @@ import { EVERYTHING, scopeKey } from "./scope.ts";
 export const OWED_SCOPES = 1_000;
 export const OWED_BYTES = 65_536;
 
-/** The largest list; smaller in tests. */
+/** The most scopes and bytes in a list; smaller in tests. */
 export interface ScopeLimit {
   readonly scopes: number;
   readonly bytes: number;
