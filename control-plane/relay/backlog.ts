@@ -16,21 +16,21 @@ import { isWide, siteOf } from "./sites.ts";
  */
 export const RELAY_BACKLOG_PURGES = 100_000;
 const BACKLOG_CHARACTERS = 32 * MiB;
-/** Extra room in a full backlog for the whole-host purges that replace further ones. */
+/** Extra room in a full backlog for the whole-host purges that replace further purges, one for each host. */
 const WIDENED_PURGES = 1_000;
 /** The most refused purges that the relay keeps for its next start, which may have a better token. */
 export const RELAY_REFUSED_PURGES = 10_000;
 /**
- * The most scopes in a batch. The API allows twice the batch limits, because a scope may count as two, and JSON adds
- * escapes.
+ * The most scopes in a batch, and below, characters. Both are at most half of the API's limits, because a scope may
+ * expand to two, and JSON adds escapes.
  */
 const BATCH_PURGES = 2_500;
 const BATCH_CHARACTERS = 400 * KiB;
 /** The pause before retrying a single purge that has failed for an unknown reason. */
 const SUSPECT_MILLIS = 30_000;
 /**
- * The most consecutive batches that purge whole hosts or everything: one for each kind and severity. A full backlog
- * would otherwise send nothing else.
+ * The most wide batches (of whole hosts or everything) that are sent in a row: one for each kind and severity. A
+ * backlog that stays full would otherwise send nothing else.
  */
 const WIDE_BATCHES = 4;
 
@@ -144,8 +144,8 @@ export class Backlog {
   }
 
   /**
-   * Whether a purge of a whole host or everything waits behind this narrower batch. The sender then postpones the
-   * batch's retry.
+   * Whether this batch is narrow, and a purge of a whole host or everything is waiting. The sender then sends that
+   * first, instead of retrying the batch.
    */
   isOvertaken(batch: Batch): boolean {
     return this.#wide.size > 0 && !isWideBatch(batch);

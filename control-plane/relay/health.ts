@@ -4,8 +4,8 @@
 import type { RequestHead } from "./request-head.ts";
 
 /**
- * The health check's path. `/` and `/health` may be pages: FOSHttpCache refreshes a page with a GET, and that must fail
- * visibly.
+ * The health check's path. It is not `/` or `/health`, which may be the site's pages: FOSHttpCache refreshes a page by
+ * a GET to the relay, and that must fail visibly.
  */
 export const HEALTH_PATH = "/healthz";
 
@@ -18,7 +18,9 @@ export interface Health {
   readonly refused: number;
 }
 
-/** Whether a request is a health check. Requests from web pages are excluded, and `Referer` may be their only sign. */
+/**
+ * Whether a request is a health check. A GET from a web page does not count, even if only its `Referer` reveals that.
+ */
 export const isHealthCheck = ({ method, target, headers }: RequestHead): boolean =>
   (method === "GET" || method === "HEAD") &&
   target.split("?")[0] === HEALTH_PATH &&

@@ -47,7 +47,8 @@ const hard = (scopes: readonly Scope[]): Translation => ({
 /** The purges that a request calls for, or why it is refused. */
 export function translate(head: RequestHead, sites: Sites): Translation {
   const { method, headers } = head;
-  // Browsers send `Origin` with every purge method, even if a page's own host name resolves to this machine.
+  // Refuses requests from web pages. Browsers send `Origin` with every purge method, even if the page's own host name
+  // resolves to this machine.
   if (headers.has("origin") || headers.has("sec-fetch-site")) return refused("web pages may not purge", 403);
   if (method === "CONNECT") {
     return refused("the relay reads only plain HTTP. In MediaWiki, set $wgInternalServer to an http:// URL", 405);

@@ -18,8 +18,8 @@ const OF_TOKEN: readonly string[] = ["token-missing", "token-unknown", "token-ex
 const ONLY_HOSTS = /^the token is limited to [^\s/]+(?:, [^\s/]+)*$/;
 
 /**
- * The dry run that tests the token. Without sites it is invalid, but the API reports that only after accepting the
- * token.
+ * The body of the dry run that tests the token. Without sites it has no scope and is invalid, but the API checks the
+ * token first.
  */
 export const probeOf = (sites: readonly string[]): PurgeRequest => ({
   dryRun: true,
@@ -45,7 +45,10 @@ export function verdictOf(sites: readonly string[], reply: ApiReply): TokenVerdi
   return json.code === "host-not-allowed" ? verdictOfLimits(sites, json) : unchecked(detailOf(json));
 }
 
-/** The verdict if the token may not purge a whole site. That is fatal only if its limits are all other hosts. */
+/**
+ * The verdict if the token may not purge all of a site. The token is refused only if it is limited to other hosts:
+ * otherwise it may still purge some prefixes, tags or another site.
+ */
 function verdictOfLimits(sites: readonly string[], problem: Problem): TokenVerdict {
   const errors = Array.isArray(problem.errors) ? problem.errors : [];
   const outside = sites.filter((_, index) => errors.some((error) => error?.pointer === `/prefixes/${index}`));
