@@ -18,7 +18,10 @@ const PRINTING_COMMANDS = [
   ...["region list", "region replace", "latency history"],
 ];
 
-/** With these options, any command only prints. `latency --every` has no end, and records each run before it prints. */
+/**
+ * Options under which any command counts as one that only prints. `latency --every` never ends by itself, and saves
+ * each run before printing it.
+ */
 const PRINTING_OPTIONS = ["dryRun", "print", "printRecord", "every"];
 
 /** These commands print a secret that cannot be shown again, so they fail without a reader. */
@@ -34,7 +37,10 @@ const incompleteText = ({ message }: Error): string =>
 /** A command's words, such as `purge list`. */
 const wordsOf = (command: Command): string[] => (command.parent ? [...wordsOf(command.parent), command.name()] : []);
 
-/** Exits when the result has no reader. Messages on standard error may go unread. This holds until a command starts. */
+/**
+ * Makes the process exit when standard output loses its reader. A closed standard error is ignored. `protectChanges`
+ * may replace this rule when a command starts.
+ */
 export function endWithReader(): void {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
     if (isClosed(error)) process.exit(EXIT_CLOSED_PIPE);
@@ -46,7 +52,7 @@ export function endWithReader(): void {
   });
 }
 
-/** Lets a command that is about to start outlive its reader, unless it only prints. */
+/** Lets a command that is about to start finish its work even if its output is closed, unless it only prints. */
 export function protectChanges(command: Command): void {
   const name = wordsOf(command).join(" ");
   const hasPrintingOption = PRINTING_OPTIONS.some((option) => command.getOptionValue(option) !== undefined);

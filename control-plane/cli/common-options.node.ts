@@ -23,7 +23,7 @@ export interface CommonOptions {
   readonly json?: boolean;
 }
 
-/** Adds `--api`, `--token` and `--json`. `json`: what that prints. */
+/** Adds `--api`, `--token` and `--json`. The parameter `json` describes the JSON output in the help. */
 export const addCommonOptions = (command: Command, json = "one JSON object"): Command =>
   command
     .option("--api <url>", `the control API (default: MERIDIAN_API, else the local run's, ${DEFAULT_API})`)
@@ -62,7 +62,10 @@ export function connect(command: Command, options: CommonOptions, terminal: Term
   }
 }
 
-/** The bare value of an option or its variable, and which of the two it came from. Empty is a usage error. */
+/**
+ * Reads an option, or else its environment variable, without surrounding quotes and white space. Also returns the name
+ * of the one that was set. An empty value is a usage error.
+ */
 function givenValue(
   option: { readonly name: string; readonly value: string | undefined },
   variable: string,

@@ -1,7 +1,7 @@
-// What to say to a command or an option that other tools have, and Meridian calls otherwise. These are hints and never
-// aliases: a `flush` that worked could empty a cache. A command in a hint ends its line, so that it can be copied.
+// Hints for users who type a command or an option of another tool, such as `flush` for `purge`. They are never aliases,
+// because a `flush` that worked could empty a cache. A command in a hint ends its line, so that it can be copied.
 
-/** The guesses, separated by spaces, and their hint. */
+/** Pairs of words that users may try (separated by spaces) and the hint for those words. */
 type Guesses = readonly (readonly [guesses: string, hint: string])[];
 
 const EVERYTHING = "To invalidate all entries of all hosts: npx meridian purge --everything";
@@ -18,7 +18,7 @@ const SETTINGS = `Origins, hosts and rules are set in meridian.config.ts.\n${APP
 const STATUS = "To see the regions, origins and hit ratio: npx meridian status";
 const TOKENS = "To list the tokens: npx meridian token list";
 
-/** Unknown commands, by the command below which they are typed. */
+/** Hints for unknown commands, by their parent command ("" for the program). */
 export const COMMAND_GUESSES: Readonly<Record<string, Guesses>> = {
   "": [
     ["dev serve run preview", "To run the CDN on this machine: npx meridian up"],
@@ -80,7 +80,7 @@ export const COMMAND_GUESSES: Readonly<Record<string, Guesses>> = {
   ],
 };
 
-/** Unknown options, by their command. */
+/** Hints for unknown options, by command. */
 export const OPTION_GUESSES: Readonly<Record<string, Guesses>> = {
   purge: [
     ["--key --keys --surrogate-key --surrogate-keys --cache-tag --cache-tags --xkey --tags", TAG],

@@ -1,10 +1,10 @@
-// Keeps the promise of `--json` for every command: a failure prints one JSON object too. Commands print their own where
-// they know a better code. This prints one for the rest, such as usage errors, from what was said on standard error.
+// Ensures that with `--json` a failing command prints a JSON object too. Some commands print their own, with a specific
+// code. For other failures, such as usage errors, this file builds one from the text on standard error.
 
 import { stripVTControlCharacters } from "node:util";
 import { EXIT } from "./exit-codes.ts";
 
-/** The end of standard error that becomes the failure's `detail`. */
+/** At most this many characters from the end of standard error become the failure's `detail`. */
 const DETAIL_CHARACTERS = 8_192;
 
 /** The failure of this process. A command that knows its `code` sets it. */
@@ -12,7 +12,7 @@ export interface JsonFailure {
   code?: string;
 }
 
-/** Watches the process's output, if these arguments ask for JSON. It prints the failure when the process exits. */
+/** If the arguments include `--json`, prints a JSON error when the process fails without having printed a result. */
 export function printFailureAsJson(words: readonly string[]): JsonFailure {
   const failure: JsonFailure = {};
   const own = words.includes("--") ? words.slice(0, words.indexOf("--")) : words;
@@ -35,7 +35,10 @@ export function printFailureAsJson(words: readonly string[]): JsonFailure {
   return failure;
 }
 
-/** Messages come from commands, from commander and from the console, so the stream is the one place that has all. */
+/**
+ * Passes all writes on a stream to `onText`. Only the stream sees every message: those of commands, commander and
+ * `console`.
+ */
 function watch(stream: NodeJS.WriteStream, onText: (text: string) => void): void {
   const write = stream.write.bind(stream) as (...parts: unknown[]) => boolean;
   stream.write = (chunk: unknown, ...rest: unknown[]): boolean => {

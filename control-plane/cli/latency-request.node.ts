@@ -17,13 +17,13 @@ import type { CommonOptions } from "./common-options.node.ts";
 import type { Terminal } from "./terminal.node.ts";
 
 /**
- * Probes of Globalping for one run. Its API accepts 50 without an account, and 250 results an hour: a run uses two
- * for each probe.
+ * The most probes of Globalping (a public measurement network) in one run. Without an account, its API allows 50 at
+ * once and 250 results an hour. A run uses two results for each probe.
  */
 const GLOBALPING_PROBES = 50;
 
 const DEFAULT_FRONT_DOOR = "http://127.0.0.1:8787";
-/** Enough for a table, and for a comparison of p90 between runs from five places. */
+/** The defaults of `--samples`: enough for a table, and enough to compare the p90 of two runs from five places. */
 const SAMPLES = { alone: 30, compared: 100 };
 
 export interface LatencyOptions extends CommonOptions {
@@ -119,7 +119,7 @@ export async function readLatencyRequest(command: Command, terminal: Terminal): 
 export const comparedPercentiles = (limits: readonly SlowdownLimit[]): number[] =>
   [...new Set([50, 90, ...limits.map(({ percentile }) => percentile)])].sort((a, b) => a - b);
 
-/** A measurement takes minutes, so its files are checked before it and not after. */
+/** Refuses an output file that cannot be written, before minutes are spent on measuring. */
 async function mustBeWritable(
   option: string,
   file: string | undefined,
@@ -139,12 +139,18 @@ function readUrl(text: string, option: string, usage: (message: string) => never
   return url;
 }
 
-/** One large country near each part of the world. */
+/** The default places for Globalping: one large country for each part of the world. */
 const COUNTRIES = "US,BR,DE,ZA,IN,JP,AU";
-/** Enough for a median, and few enough for several runs an hour without an account. */
+/**
+ * The default number of Globalping probes per place: enough for a median, and few enough for several runs an hour
+ * without an account.
+ */
 const PROBES_PER_PLACE = 5;
 
-/** What `--probes globalping` measures: a public address, countries, and few probes. Else a usage error. */
+/**
+ * The options for a run with `--probes globalping`. A loopback address, a place that is not a country, or too many
+ * probes is a usage error.
+ */
 export function readGlobalping(
   { url, path, places, options, usage }: LatencyRequest,
   { environment }: Terminal,
@@ -162,7 +168,7 @@ export function readGlobalping(
   if (countries.length * probesPerPlace > GLOBALPING_PROBES) {
     usage(`--probes uses at most ${GLOBALPING_PROBES} probes: give fewer --places or --samples`);
   }
-  // CI sets an empty variable for a missing secret, and a run needs no account.
+  // An empty variable, as CI sets for a missing secret, is ignored, because Globalping needs no account.
   const token = bareValue(environment.GLOBALPING_TOKEN ?? "") || undefined;
   return {
     api: environment.GLOBALPING_API ?? "https://api.globalping.io",

@@ -63,7 +63,7 @@ export async function runLatency(request: LatencyRequest, client: ApiClient, ter
     if (run && status === 404 && host === undefined) hints.push("If the routes name hosts, give one: --host HOST");
     return refuse(error.code, [error.detail, ...hints].join("\n"), error.exit);
   }
-  // A local run accepts places even if it has a single region, which looks like one that does not.
+  // A local run always emulates clients' places, but with a single region `inspectTarget` cannot detect that.
   const clients = run === undefined ? target.kind : "placed";
   if (clients === "here" && request.places) {
     const detail = `${url.origin} does not accept a place that a client names: omit --places to measure from here.`;
@@ -176,7 +176,7 @@ async function writeFiles(
   }
 }
 
-/** Returns whether the run was added. The measurement itself is shown either way. */
+/** Appends a run to the history file, and returns whether that succeeded. */
 async function addToHistory(report: LatencyReport, terminal: Terminal): Promise<boolean> {
   const file = historyFile(terminal.folder);
   try {

@@ -1,4 +1,4 @@
-// A list that a command gets as a file or on standard input, and the API's problems with it by the list's lines.
+// Reads a list of URLs or purge scopes from a file or standard input, and traces the API's errors back to its lines.
 
 import type { Command } from "commander";
 import { LIMITS } from "../../config/limits.ts";
@@ -10,7 +10,7 @@ import { localSite } from "../local/installation.node.ts";
 import type { CommandFailure } from "../operations/failure.ts";
 import type { Terminal } from "./terminal.node.ts";
 
-/** A command that takes a list, and the API for which it is. */
+/** The command that reads a list, and the address of the API that will receive it. */
 export interface ListUse {
   readonly command: Command;
   readonly terminal: Terminal;
@@ -49,7 +49,7 @@ export function listIn(
   return list.scopes;
 }
 
-/** The lines of a list that a failure of this batch is about. */
+/** For each item of `batch` that the API has refused, a message that names its line in the list. */
 export function invalidLines(failure: CommandFailure, batch: readonly Listed[]): string[] {
   const errors = failure.kind === "problem" ? (failure.problem.errors ?? []) : [];
   return errors.slice(0, LIMITS.problemErrors).flatMap(({ pointer }) => {

@@ -12,7 +12,7 @@ import { write } from "./terminal.node.ts";
 
 endWithReader();
 const failure = printFailureAsJson(process.argv.slice(2));
-// Compiling the commands takes a quarter of the time that `--help` needs.
+// Compiled code is cached, because compiling the commands takes a quarter of the time that `--help` needs.
 if (COMPILE_CACHE !== undefined) enableCompileCache(COMPILE_CACHE);
 try {
   const program = await buildProgram(process.argv[2]);

@@ -15,13 +15,13 @@ export const wholeNumber =
 
 const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-/** A length of time in the largest unit that it is a whole number of. */
+/** Formats a duration in the largest unit that divides it evenly, such as `90s` or `2m`. */
 function written(millis: number): string {
   const [unit, size] = Object.entries(UNITS).findLast(([, one]) => millis >= one && millis % one === 0) ?? ["s", 1000];
   return `${millis / size}${unit}`;
 }
 
-/** A reader for lengths of time (`30s`, `10m`, `1h`, `90d`) in milliseconds, within bounds in milliseconds. */
+/** A parser for durations such as `30s`, `10m`, `1h` or `90d`. Its bounds and its result are in milliseconds. */
 export const interval =
   ({ min, max }: { readonly min: number; readonly max: number }) =>
   (text: string): number => {

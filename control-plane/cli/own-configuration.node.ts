@@ -1,5 +1,4 @@
-// The project's own configuration, for commands that need it. They load it when they run: a mistake in it never stops a
-// purge.
+// Loads the project's configuration, only when a command needs it. So a mistake in it never stops a purge.
 
 import type { Command } from "commander";
 import { type LoadedConfig, loadConfiguration, noticesOf, ownOrExample } from "../local/prepare/configuration.node.ts";

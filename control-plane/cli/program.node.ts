@@ -29,7 +29,7 @@ export async function buildProgram(wanted = ""): Promise<Command> {
     .description("Run, purge, measure and operate a Meridian CDN.")
     .version(version, "-V, --version", "print the version")
     .showHelpAfterError("(see --help)");
-  // `completion` lists the other commands.
+  // `completion` needs all commands, because it lists them.
   for (const name of COMMANDS.includes(wanted) && wanted !== "completion" ? [wanted] : COMMANDS) {
     const command = (await import(`./commands/${name}.node.ts`)) as { readonly register: (program: Command) => void };
     command.register(program);
@@ -42,10 +42,11 @@ export async function buildProgram(wanted = ""): Promise<Command> {
     refuseOptionsOfParent(command);
   });
   const isTerminal = columnsOf(process.stdout) !== undefined;
-  // Existing subcommands do not inherit these settings: without the override, a usage error would exit with 1.
+  // Applied to every subcommand, because existing ones inherit no settings. Without `exitOverride`, a usage error would
+  // exit with 1.
   const prepare = (command: Command): void => {
     command.exitOverride();
-    // Errors quote arguments and lines of files.
+    // Errors quote arguments and lines of files, so they go through `write`, which escapes control characters.
     command.configureOutput({
       writeOut: (text) => write(process.stdout, isTerminal ? joinSentences(text) : text),
       writeErr: (text) => write(process.stderr, text),
@@ -66,13 +67,18 @@ function withHint(command: Command, error: string): string {
   return hint === undefined ? error : `${error.split("\n", 1)[0]}\n${hint}\n`;
 }
 
-/** Leaves more room for descriptions. By default, commander stops wrapping them below 40 columns. */
+/**
+ * Help settings that leave more room for descriptions in a terminal. By default, commander does not wrap them below 40
+ * columns.
+ */
 const TERMINAL_HELP = {
   minWidthToWrap: 20,
   subcommandTerm: (command: Command): string => new Help().subcommandTerm(command).replace(" [options]", ""),
 };
 
-/** The groups stay in the one section "Commands:", in which tools look for them. */
+/**
+ * Formats a section of the help. The groups of commands stay under one heading, "Commands:", where tools look for them.
+ */
 function formatItemList(heading: string, items: string[]): string[] {
   const headings = Object.keys(GROUPS);
   if (!headings.includes(heading)) return items.length === 0 ? [] : [heading, ...items, ""];
@@ -80,11 +86,14 @@ function formatItemList(heading: string, items: string[]): string[] {
   return [...before, ` ${heading}`, ...items, ...after];
 }
 
-/** `latency` does something by itself, and has commands below it. */
+/** Whether a command has subcommands and takes no arguments itself, as `latency` does. */
 const isBothCommandAndGroup = ({ commands, registeredArguments }: Command): boolean =>
   commands.length > 0 && registeredArguments.length === 0;
 
-/** For such a command, commander calls a misspelled command below it an excess argument, and suggests none. */
+/**
+ * Reports a misspelled subcommand, as in `latency histroy`. Commander would call it an excess argument, and suggest
+ * nothing.
+ */
 function refuseUnknownCommand(command: Command): void {
   const [unknown] = command.args;
   if (unknown === undefined || !isBothCommandAndGroup(command)) return;
@@ -92,18 +101,21 @@ function refuseUnknownCommand(command: Command): void {
   command.error(`error: unknown command '${unknown}'\n(Did you mean ${names.join(", ")}?)`);
 }
 
-// Options that commander would drop without a word: all but the last of a repeated one, and those of a command that
-// are given to a command below it. Each is used, refused or named, in every command.
+// Commander silently drops some options: all but the last of a repeated one, and a parent's options before a subcommand
+// runs. The code below uses them, refuses them or warns of them.
 
-/** Options whose value is a list with commas, by the name of that value. */
+/** Matches the flags of an option that takes a comma-separated list, such as `--regions <list>`. */
 const LIST = /<(?:list|ids)>$/;
 
-/** They say where the API is, not what to do, and scripts add them to every command. */
+/**
+ * Options that every subcommand tolerates, because scripts add them to all commands. They only say how to reach the
+ * API.
+ */
 const CONNECTION = ["--api", "--token"];
 
 /**
- * Joins the values of a repeated list. Of another option the last value counts, with a warning: that is how a caller
- * overrides what a script has written.
+ * Joins the values of a repeated list option. For other options the last value wins, with a warning, so that a caller
+ * can override a script's value.
  */
 function keepRepeatedOptions(command: Command): void {
   for (const option of command.options) {

@@ -1,5 +1,5 @@
-// A sitemap that `prefetch` gets as a file. The command reads it as the API reads a site's, and sends what it lists.
-// The sitemaps that an index lists are URLs, so the API reads those.
+// Reads a sitemap that `prefetch` gets as a file, with the API's own parser. If the file is a sitemap index, the API
+// fetches the sitemaps that it lists.
 
 import { statSync } from "node:fs";
 import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
@@ -18,7 +18,10 @@ export function namesFile(text: string): boolean {
   }
 }
 
-/** Whether the text of a file is XML with a sitemap's root. Its start does not tell: a list may begin with a comment. */
+/**
+ * Whether a text is XML with a sitemap's root element. A leading `<` is not enough, because a list may begin with a
+ * comment.
+ */
 export const seemsSitemap = (text: string): boolean =>
   /^\s*</.test(text) && /<(?:\w+:)?(?:urlset|sitemapindex)[\s/>]/.test(text);
 
@@ -28,10 +31,10 @@ export interface SavedSitemap extends Pick<Sitemap, "kind" | "locations"> {
   readonly host: string | undefined;
 }
 
-/** `detail` is a clause about the file. */
+/** A parsed sitemap, or why it is invalid, as a clause such as "it is empty". */
 export type ReadSitemap = SavedSitemap | { readonly kind: "invalid"; readonly detail: string };
 
-/** The sitemap with its paths at `site`, the front door of a local run. */
+/** Replaces the scheme and host of a sitemap's URLs with `site`, the address of a local run. */
 export const onLocalSite = (saved: SavedSitemap, site: string): SavedSitemap => ({
   ...saved,
   locations: saved.locations.map((url) => url.replace(/^[^/]*\/\/[^/?#]*/, site)),

@@ -1,5 +1,5 @@
-// The settings of wrangler's file, for `undeploy` and for trials. Their hints repeat the command's own `words`, so that
-// a hint for a trial never acts on production.
+// Reads wrangler's configuration for `undeploy` and for trials. Hints in errors repeat the typed command (`words`),
+// such as `deploy --trial`, so that following one never acts on production by mistake.
 
 import type { Command } from "commander";
 import type { PlatformSettings } from "../../config/deployment/platform-settings.ts";

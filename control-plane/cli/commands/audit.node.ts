@@ -22,7 +22,6 @@ interface AuditOptions extends CommonOptions {
 }
 type ShownAuditEntry = ResponseOf<typeof ROUTES.audit>["entries"][number];
 
-/** Adds `audit` to the program. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   addCommonOptions(
     program.command("audit").description("show the control API's audit log"),

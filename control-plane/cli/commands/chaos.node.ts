@@ -26,9 +26,9 @@ import { giveUp, processTerminal, type Terminal } from "../terminal.node.ts";
 import { formatCount, formatDuration } from "../text/measures.ts";
 import { type Column, drawTable, optional, right } from "../text/table.node.ts";
 
-/** Requests a second from each place: more would measure the machine. */
+/** The highest `--rate`, in requests a second from each place. More would measure this machine instead of the CDN. */
 export const MAX_PER_SECOND = 50;
-/** Seconds that a fault may last. */
+/** The longest that a fault may last, in seconds. */
 export const FAULT_SECONDS = 600;
 
 interface ChaosCommandOptions {
@@ -43,7 +43,6 @@ interface ChaosCommandOptions {
 /** One request in so many is for a URL that no cache has, so that faults of the origin show. */
 const UNCACHED_EVERY = 10;
 
-/** Adds `chaos`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const kinds = Object.entries(FAULT_KINDS).map(([name, meaning]) => `  ${name.padEnd(26)}${meaning}`);
   program

@@ -1,7 +1,6 @@
-// `meridian completion`: prints the script with which a shell completes commands, options and their values. They are
-// read from commander's tree, so the completion cannot differ from the commands. Each script first finds the command
-// that the words so far select, leaving out the values of options, and then offers what can follow: for a value its
-// words or files, after a dash options, else commands or arguments.
+// `meridian completion`: prints a shell's script for tab completion. The script is generated from commander's tree, so
+// it always matches the commands. It finds the command typed so far, and then offers an option's values, the options
+// (after a dash), or else subcommands or arguments.
 
 import { Argument, type Command, type Option } from "commander";
 import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
@@ -36,11 +35,11 @@ Add the line for your shell to its start-up file. It also makes the meridian com
     );
 }
 
-/** What can follow: fixed words, names of files, or neither. */
+/** The completions of a value: a list of words, file names, or none. */
 export type Completable = readonly string[] | "files" | undefined;
 
 export interface CompletableOption {
-  /** `-V` and `--version`. */
+  /** The option's short and long form, such as `-V` and `--version`. */
   readonly names: readonly string[];
   readonly description: string;
   /** Whether a value follows. */
@@ -49,11 +48,11 @@ export interface CompletableOption {
 }
 
 export interface CompletableCommand {
-  /** The words that select it, after the program's name: `purge list`; empty for the program. */
+  /** The command's words after `meridian`, such as `purge list`. Empty for the program itself. */
   readonly path: string;
   readonly commands: readonly { readonly name: string; readonly description: string }[];
   readonly options: readonly CompletableOption[];
-  /** Of its first argument. */
+  /** The completions of the command's first argument. */
   readonly values: Completable;
 }
 
@@ -80,7 +79,9 @@ export function completableCommands(command: Command, path = ""): CompletableCom
 const valuesOf = ({ argChoices }: Option | Argument, placeholder: string): Completable =>
   argChoices ?? (/<(file|folder)/.test(placeholder) ? "files" : undefined);
 
-/** The description of an argument for a region is the list of all regions. */
+/**
+ * The completions of an argument. One that takes a region is recognized by its description, which lists all regions.
+ */
 const valuesOfArgument = (argument: Argument): Completable =>
   argument.description === REGION_IDS.join(" ") ? REGION_IDS : valuesOf(argument, `<${argument.name()}>`);
 
@@ -114,8 +115,8 @@ const assignValues = (values: Completable): string =>
   values === "files" ? "values=files" : `values=${quoted((values ?? []).join(" "))}`;
 
 /**
- * Finds the selected command in `at` (zsh reserves `path`). Leaves `values` set if the current word is an option's
- * value.
+ * Shell code that finds the command typed so far, and stores it in `at` (zsh reserves `path`). It leaves `values` set
+ * if the current word is an option's value.
  */
 const WALK = `  for ((index = first; index < current; index++)); do
     word=\${line[index]}

@@ -50,7 +50,6 @@ const FILE = [
   `a configuration file, or JSON with origins and routes (default: the local run's, else ${CONFIG_NAME})`,
 ] as const;
 
-/** Adds `config`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const config = program
     .command("config")
@@ -126,7 +125,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     );
 }
 
-/** A command with its connection. */
+/** The context of a `config` subcommand. */
 interface ConfigCall {
   readonly client: ApiClient;
   readonly command: Command;
@@ -139,11 +138,13 @@ const run = (
   act: (call: ConfigCall) => Promise<CommandResult | FailedCall>,
 ): Promise<void> => callApi(command, terminal, (client) => act({ client, command, terminal }));
 
-/** A file's routes and origins as the CDN would have them, and its other settings. */
+/**
+ * A configuration file, split into the settings that `config apply` sends and the `fixed` ones that need a deployment.
+ */
 interface ReadFile {
   readonly settings: WrittenSettings;
   readonly fixed: FixedSettings;
-  /** Why they cannot be a version. */
+  /** Why the file is too large to be applied, if it is. */
   readonly tooLarge: string | undefined;
   /** If the CDN is a trial: the command that deploys it again. */
   readonly redeploy: string | undefined;
@@ -164,7 +165,7 @@ async function readFileOf({ client, command, terminal }: ConfigCall, file?: stri
   const own = started === undefined ? read.settings : settingsInRun(read.settings, started);
   const inRun = own === read.settings ? checked : checkSettings(own);
   if (inRun.kind === "invalid") return refuse(invalidFile(path, inRun.errors));
-  // Earlier releases refuse `actions`, so `{}` is sent only to remove some.
+  // Earlier releases refuse `actions`, so an empty one is sent only if the CDN has site-wide actions to remove.
   const removesActions = read.isWhole && own.actions === undefined && (await hasSiteActions(client));
   const settings = removesActions ? { ...own, actions: {} } : own;
   const tooLarge = checked.kind === "valid" ? whyTooLarge(checked.config) : undefined;
@@ -172,8 +173,8 @@ async function readFileOf({ client, command, terminal }: ConfigCall, file?: stri
 }
 
 /**
- * Adds the file's settings that only a deployment changes. **Decided: they do not stop the routes and origins.** A
- * change that waits for a deployment must not keep an urgent one from the regions.
+ * Adds to a result the file's settings that were not applied because they need a deployment. **Decided: they do not
+ * stop the routes and origins from being applied.** A change that waits for a deployment must not block an urgent one.
  */
 function withUnapplied(
   result: CommandResult | FailedCall,
@@ -239,7 +240,8 @@ async function follow(
   first: ConfigState,
   settings?: WrittenSettings,
 ): Promise<CommandResult | FailedCall> {
-  // Ending a canary writes no version. The canary's region may still report the canary.
+  // Aborting a canary writes no new version, so the current one is awaited. The canary's region may still report the
+  // aborted one.
   const wanted = first.written ?? first.version;
   let said = "";
   const result = await awaitRollout(client, first, (changing) => {
@@ -265,7 +267,7 @@ async function follow(
   return done({ ...state, undeployedProtection, neededPurge }, lines.join("\n"), outcome.code);
 }
 
-/** How a change to the version `wanted` has ended. */
+/** The result of a rollout of the version `wanted`: done, partial or failed. */
 function outcomeOf(state: ConfigState, wanted: string): CommandResult {
   const text = progressText(state);
   const isEverywhere = state.regions.every((region) => region.state === "in-force");

@@ -11,7 +11,6 @@ import {
 import { REGION_IDS, REGIONS } from "../../../config/runtime/geo/regions.ts";
 import { columnsOf, wrap } from "../text/wrap.node.ts";
 
-/** Adds `distances` to the program. */
 export function register(program: Command): void {
   program
     .command("distances")

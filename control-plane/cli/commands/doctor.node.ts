@@ -1,7 +1,7 @@
 // `meridian doctor`: checks this machine, the configuration, its origins, and the CDN that runs here or at `--api`, and
 // compares the site with and without that CDN. A deployment also probes its platform. Each finding has advice. Exit
-// codes: 0 no problem (warnings are none), 1 a problem, 2 bad usage, 3 the page of `--url` or the cookie's login was
-// not compared.
+// codes: 0 no problem (warnings do not count), 1 a problem, 2 bad usage, 3 the page of `--url` or the cookie's login
+// was not compared.
 
 import type { Command } from "commander";
 import { allRoutes, openOrigins } from "../../../config/deployment/platform-settings.ts";
@@ -59,7 +59,6 @@ const NO_CDN: SiteInfo = {
     "To compare the site with and without Meridian, run this again while npx meridian up runs, or with --api and a token",
 };
 
-/** Adds `doctor`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   addCommonOptions(
     program
@@ -204,7 +203,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   terminal.exit(missing === undefined ? EXIT.done : EXIT.partial);
 }
 
-/** Has a deployment time its origins, unless it has only one region. */
+/** Checks the choice of shields by timing the origins from each region. Skipped if there is only one region. */
 async function shieldResults(
   client: ApiClient,
   { nodes }: Diagnosis,
@@ -215,7 +214,9 @@ async function shieldResults(
   return checkShields(await client.call(ROUTES.originTimes, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis }));
 }
 
-/** The pairs of `--cookie` or its variable. The usage error does not repeat the text, which may be a secret. */
+/**
+ * The `name=value` pairs of `--cookie` or MERIDIAN_COOKIE. A usage error does not quote the text, which may be secret.
+ */
 function givenCookies(command: Command, { cookie }: DoctorOptions, terminal: Terminal): readonly string[] | undefined {
   const text = cookie ?? terminal.environment.MERIDIAN_COOKIE;
   if (text === undefined) return undefined;
@@ -227,8 +228,8 @@ function givenCookies(command: Command, { cookie }: DoctorOptions, terminal: Ter
 }
 
 /**
- * Neither a local run, which has no version, nor `wrangler dev` says anything about the platform. A deployment may be
- * reached through a tunnel on this machine.
+ * Whether the CDN runs on Cloudflare, unlike a local run (which reports no version) or `wrangler dev`. A loopback
+ * address does not settle that, because it may be a tunnel.
  */
 function isDeployment(api: string, { edge }: Diagnosis): boolean {
   const { hostname } = new URL(api);

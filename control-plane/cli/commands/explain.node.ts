@@ -32,7 +32,6 @@ interface ExplainOptions extends CommonOptions {
 
 const FOR_URLS = ["from", "method", "content", "live", "verbose", "header"] as const;
 
-/** Adds `explain`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   addCommonOptions(
     program
@@ -93,11 +92,11 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   const headers = header.join("\n") || undefined;
   const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields: headers, content };
   let result = await client.call(ROUTES.explain, { query: { ...query, live: isLive ? "true" : undefined } });
-  // A limited token may see the route of its host's alias, but not what is stored for it.
+  // A token that is limited to a host may see the route of that host's alias, but not the alias's cached responses.
   const isForbidden =
     result.kind === "failed" && "problem" in result.failure && result.failure.problem.code === "host-not-allowed";
   if (isForbidden && !options.live) result = await client.call(ROUTES.explain, { query });
-  // Lost regions and cut links explain why a region is not the first. The explanation is useful without them.
+  // Lost regions and cut links may explain the choice of region. If this call fails, the rest is still shown.
   const regions = result.kind === "failed" || options.json ? undefined : await client.call(ROUTES.regions, {});
   await client.close();
   if (result.kind === "failed") return fail(result.failure, options, terminal);

@@ -11,7 +11,7 @@ import { wholeNumber } from "../option-values.node.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { drawTable, optional, right } from "../text/table.node.ts";
 
-/** Runs in a line of the history: more than a wide terminal has columns. */
+/** The highest `--last`. Each run takes one character of a line, so this exceeds even a wide terminal. */
 const HISTORY_RUNS = 200;
 
 interface HistoryOptions extends CommonOptions {
@@ -19,7 +19,6 @@ interface HistoryOptions extends CommonOptions {
   readonly last: number;
 }
 
-/** Adds `history` to the command `latency`. */
 export function registerHistory(latency: Command, terminal: Terminal): void {
   latency
     .command("history")

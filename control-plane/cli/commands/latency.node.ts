@@ -14,22 +14,18 @@ import { interval, wholeNumber } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { registerHistory } from "./latency-history.node.ts";
 
-/** Concurrent probes: more would measure this machine's load. */
+/** The highest `--concurrency`. More probes at once would measure this machine's load. */
 const LATENCY_CONCURRENCY = 64;
-/**
- * How often a measurement is repeated: a run takes seconds, and a process that waits longer than a day is better a
- * cron job.
- */
+/** The bounds of `--every`, in milliseconds. A run takes seconds, and intervals above a day are better left to cron. */
 const LATENCY_EVERY = { min: 10_000, max: 86_400_000 };
-/** Requests a second: one process can send so many without being late itself. */
+/** The highest `--rate`, in requests a second. One process can send this many on schedule. */
 export const LATENCY_PER_SECOND = 500;
 
 interface RepeatedOptions extends LatencyOptions {
-  /** Milliseconds. */
+  /** The interval between runs, in milliseconds. */
   readonly every?: number;
 }
 
-/** Adds `latency` and `latency history`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const latency = program.command("latency");
   addCommonOptions(

@@ -18,7 +18,7 @@ interface ObserveOptions {
   readonly install?: boolean;
 }
 
-/** Where people expect them. The next free port is used if another program has this one. */
+/** The programs' usual ports. If one is taken, the next free port is used. */
 const PORTS = { prometheus: 9090, grafana: 3000 } as const;
 
 const NO_PROMETHEUS = `Prometheus is missing, and could not be installed: REASON.
@@ -32,7 +32,6 @@ const NO_GRAFANA = `Grafana is missing, so the dashboard is not shown. Prometheu
 Then run this command again. If you already have a Grafana elsewhere, import ${shown(installedFile("control-plane/monitoring/grafana-dashboard.json"))} there
 (Dashboards, New, Import).`;
 
-/** Adds `observe`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   program
     .command("observe")
@@ -102,7 +101,7 @@ async function observe(options: ObserveOptions, command: Command, terminal: Term
   }
 }
 
-/** The API that the options name, or the local run's. */
+/** The control API that Prometheus scrapes: that of `--api`, or the local run's. */
 function scraped({ api, tokenFile }: ObserveOptions, command: Command, { folder }: Terminal): ScrapedApi | "missing" {
   const usage = (message: string): never => command.error(`error: ${message}`);
   if (api !== undefined && !/^https?:$/.test(URL.parse(api)?.protocol ?? ""))

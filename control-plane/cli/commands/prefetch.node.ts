@@ -1,6 +1,5 @@
-// `meridian prefetch`: warms URLs, or those of a sitemap, before clients arrive. With --wait it runs until all are
-// done, and requests again those that one request did not cover; without, it exits once the work has begun. Exit 3: not
-// all are warm.
+// `meridian prefetch`: warms URLs, or those of a sitemap, before clients arrive. With --wait it calls the API again
+// until all URLs are done. Otherwise it exits once the work has begun. Exit code 3: not all are warm.
 
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
@@ -33,7 +32,6 @@ interface PrefetchOptions extends CommonOptions {
 
 const repeated = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];
 
-/** Adds `prefetch`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const command = program
     .command("prefetch [urls...]")
@@ -100,7 +98,8 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
         else bar?.update(done);
       });
     let sent = await send(parts);
-    // Only the API knows which hosts a run serves, so a public site's sitemap is first sent as it is.
+    // Only the API knows which hosts a local run serves. So a sitemap is first sent unchanged, and if its host is
+    // refused, again with the run's address.
     const refused = inputs.saved.filter((saved) => refusesHostOf(saved, sent.failure?.cause));
     const site = refused.length === 0 ? undefined : localSite(client.api, terminal.folder);
     if (site !== undefined) {
@@ -170,7 +169,7 @@ function show(report: PrefetchReport, options: PrefetchOptions, terminal: Termin
     if (deferred > 0) terminal.err(`At least ${deferred} more are requested only with --wait.`);
     for (const sitemap of unread) terminal.err(`${sitemap} is read only with --wait.`);
   }
-  // Each region reports the same reason for a URL.
+  // Several regions report the same failure for a URL, so duplicates are removed.
   const reasons = [...new Set(failures.map(({ url, detail }) => `${url}: ${detail}`))];
   for (const reason of reasons.slice(0, LIMITS.problemErrors)) terminal.err(reason);
   if (reasons.length > LIMITS.problemErrors) {

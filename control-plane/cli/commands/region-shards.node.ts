@@ -1,5 +1,5 @@
-// `meridian region shards` shows or changes among how many shards a region's keys are divided, deployed or local, while
-// it serves. After a change it waits until the region's hub has put the new ring in force.
+// `meridian region shards` shows or changes a region's number of shards, deployed or local, without downtime. After a
+// change it waits until the region's hub has put the new ring in force.
 
 import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
@@ -17,16 +17,15 @@ import { formatDuration } from "../text/measures.ts";
 import { namedShards, type ReportedRegion, ringText, weightsIn } from "../text/ring-text.ts";
 import { sharesOf, sharesText } from "../text/shares-text.node.ts";
 
-/** How long a change of a region's shards is followed, and how often: it takes about three seconds. */
+/** How long the command waits for a change of shards to take effect. That usually takes about three seconds. */
 export const RING_MILLIS = 30_000;
 const RING_PAUSE_MILLIS = 300;
 
 const SHARDS_RANGE = "a region has 1 to 256 shards, whose weights are from 0 to 100 and not all 0";
 
-/** As the API takes them: a number, or a weight for each. */
+/** A number of shards, or a weight for each shard. */
 type Shards = number | readonly number[];
 
-/** Adds `shards` to the command `region`. */
 export function addShards(region: Command, terminal: Terminal): void {
   addCommonOptions(
     region
@@ -100,7 +99,10 @@ async function change(
   return withShares(region, `${id} has ${namedShards(weightsOf(shards))}, in effect after ${took}`, earlier, terminal);
 }
 
-/** The region with its shares, compared with the `earlier` weights. Only its hub knows the weights in force. */
+/**
+ * The command's result: each shard's share of the keys, compared with the `earlier` weights. The shares are unknown
+ * unless the region's hub has reported its weights.
+ */
 function withShares(
   region: ReportedRegion,
   headline: string,

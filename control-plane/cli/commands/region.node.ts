@@ -1,8 +1,7 @@
-// `meridian region drain|undrain` moves clients away from a region, deployed or local, and back, through the control
-// API. `region shards` changes how many shards it has (region-shards.node.ts). `region replace` says how to create a
-// deployed region's shards anew, because the platform rarely moves them.
-// `region list|stop|start|isolate|rejoin|cut|heal` fails and restores regions and links of the local run, to see what
-// clients notice, through the local launcher (its address is in `run.json`).
+// `meridian region` manages regions. `drain` and `undrain` move clients away from a region and back, through the
+// control API. `shards` is in region-shards.node.ts. `replace` explains how to recreate misplaced shards, which the
+// platform rarely moves. `list|stop|start|isolate|rejoin|cut|heal` show, break and restore the local run's regions and
+// links, through its launcher (whose address is in `run.json`).
 
 import type { Command } from "commander";
 import type { z } from "zod";
@@ -26,10 +25,10 @@ interface RegionCommandOptions {
   readonly json?: boolean;
 }
 
-/** A call to the launcher, and where its response is printed. */
+/** The options and the terminal of a subcommand that calls the local launcher. */
 type LocalCommand = RegionCommandOptions & { readonly terminal: Terminal };
 
-/** Changes of one region of the local run, by the last part of their path at the launcher's endpoint. */
+/** The subcommands that change one local region, with their help. Each name is also the end of the launcher's path. */
 const LOCAL_CHANGES = {
   stop: "kill a region's process at once, like a power failure",
   start: "restart a region with its previous state",
@@ -37,7 +36,6 @@ const LOCAL_CHANGES = {
   rejoin: "restore all links between a region and the others",
 };
 
-/** Adds `region` to the program. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const region = program
     .command("region")
@@ -106,17 +104,17 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   }
 }
 
-/** How to create a region's shards anew. */
+/** The change of settings that recreates a region's shards. */
 export interface Replacement {
   readonly region: string;
   readonly generation: number;
   /** The region's settings in `config/meridian.config.ts` with the next generation. */
   readonly settings: ConfigInput["regions"];
-  /** Origins that lose their shield's cache as well. */
+  /** The origins whose shield is this region, and so starts with an empty cache too. */
   readonly shieldOf: readonly string[];
 }
 
-/** Undefined if the region is not configured. */
+/** How to recreate a region's shards; undefined if the region is not configured. */
 export function replacementOf({ regions, origins }: ConfigInput, id: string): Replacement | undefined {
   if (!isRegionId(id) || !(id in regions)) return undefined;
   const before = regions[id] ?? {};
@@ -141,7 +139,7 @@ ${verbatim(`  regions: ${written}`, terminal)}
 - Purges stay in effect, and receipts remain: both are in the region's log, which is not replaced. Until the old shards are idle, a purge may take two seconds longer to complete.`;
 }
 
-/** A cut link is silent, like a lost one: requests over it wait until they time out. */
+/** Cuts or restores a link of the local run. Requests over a cut link get no error, and wait until they time out. */
 async function separate(from: string, to: string, action: "cut" | "heal", options: LocalCommand): Promise<void> {
   if (isRegionId(from) && (isRegionId(to) || to.startsWith("origin:"))) {
     return callLocalRun("POST", `/links/${from}/${encodeURIComponent(to)}/${action}`, options);

@@ -1,5 +1,5 @@
-// `meridian relay`: runs the relay (control-plane/relay/) until it is interrupted. With the local run it needs no options:
-// the API, the token and the site's address are those of the run.
+// `meridian relay`: runs the relay (control-plane/relay/), which turns a site's PURGE and BAN requests into Meridian's
+// purges, until it is interrupted. The API, the token and the site's address default to the local run's.
 
 import type { Command } from "commander";
 import { proxyFor } from "../../client/proxy.node.ts";
@@ -17,7 +17,6 @@ interface Options extends CommonOptions {
   readonly state?: string;
 }
 
-/** Adds `relay`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const command = program
     .command("relay")

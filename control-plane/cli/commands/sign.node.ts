@@ -27,16 +27,15 @@ import { verbatim } from "../text/wrap.node.ts";
 interface SignOptions {
   readonly key: string;
   readonly secretName: string;
-  /** Seconds since 1970. */
+  /** When the signature expires, in seconds since 1970. */
   readonly expires: number;
-  /** `true` stands for the URL's own folder. */
+  /** The folder that the signature covers; `true` for the URL's own. */
   readonly prefix?: string | true;
   readonly address?: string;
   readonly cookie?: boolean;
   readonly json?: boolean;
 }
 
-/** Adds `sign`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   program
     .command("sign <url>")
@@ -71,7 +70,8 @@ function sign(text: string, options: SignOptions, command: Command, terminal: Te
   if (secret === undefined || secret === "") {
     usage(`the environment variable ${options.secretName} is not set; set it to the deployment's secret`);
   }
-  // The deployment's secret may or may not have them, and a signature by the wrong one only shows as a 403.
+  // Quotes or white space around the secret are refused, not trimmed: the deployed secret may include them, and a wrong
+  // signature shows only as a 403.
   if (bareValue(secret) !== secret) {
     usage(
       `${options.secretName} has white space, a line end, a byte order mark or quotes around it: set it to the secret alone`,

@@ -36,7 +36,6 @@ interface RotateOptions extends CommonOptions {
   readonly overlap: number;
 }
 
-/** Adds `token create`, `list`, `rotate` and `revoke`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const token = program
     .command("token")
@@ -92,14 +91,14 @@ async function create(command: Command, terminal: Terminal): Promise<void> {
   const scopes = options.scopes as readonly AccessScope[];
   if (options.printRecord === true) return printRecord(command, terminal);
   const client = connect(command, options, terminal);
-  // A new address must be pasted by hand, so a webhook lasts as long as a token can.
+  // A webhook's token gets the longest lifetime by default, because its URL must be pasted again after each rotation.
   const isLasting = isWebhook({ scopes }) && command.getOptionValueSource("expires") === "default";
   const body = { name, scopes, hosts, prefixes, tags, expiresInSeconds: isLasting ? TOKEN_SECONDS_MAX : expires };
   const result = await client.call(ROUTES.createToken, { body });
   await client.close();
   if (result.kind === "failed") return fail(result.failure, options, terminal);
   const sha256 = createHash("sha256").update(result.value.secret).digest("hex");
-  // A record cannot have these limits, and would allow more than the token does.
+  // A record for API_TOKENS cannot be limited to prefixes or tags, so it would allow more than such a token does.
   const record = prefixes === undefined && tags === undefined ? { name, sha256, scopes, hosts } : undefined;
   show({ ...result.value, record }, client.api, command, terminal);
 }
@@ -116,7 +115,7 @@ async function rotate(name: string, command: Command, terminal: Terminal): Promi
 
 type Made = ResponseOf<typeof ROUTES.createToken> & { readonly record?: TokenRecord | undefined };
 
-/** A token's lifetime lacks the time that its creation took. */
+/** A token's lifetime may fall this much short of `--expires` without a warning, because creating it takes time. */
 const CREATION_SECONDS = 30;
 
 function show(made: Made, api: string, command: Command, terminal: Terminal): void {

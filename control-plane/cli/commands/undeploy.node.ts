@@ -1,5 +1,5 @@
-// `meridian undeploy`: reads the options and wrangler's file, and leaves the rest to control-plane/deploy/. It never loads
-// the configuration, which may be the reason for the command.
+// `meridian undeploy`: reads the options and wrangler's file, and leaves the rest to control-plane/deploy/. It never
+// loads the configuration, because a broken one may be the reason for undeploying.
 
 import { existsSync } from "node:fs";
 import type { Command } from "commander";
@@ -21,7 +21,6 @@ interface UndeployOptions {
   readonly temporary?: boolean;
 }
 
-/** Adds `undeploy`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   program
     .command("undeploy")
@@ -88,7 +87,7 @@ async function run(
   });
   if (result.kind === "refused") giveUp(terminal, result.lines.join("\n"));
   else report(result, settings.name, options, terminal);
-  // This comes last, so that taking the site off never waits for it.
+  // Remaining trials are looked up last, so that this never delays taking Meridian off the site.
   const trials = [...(await describePublicTrial(account, settings)), ...describeRecorded(PROJECT.state, "--temporary")];
   for (const line of trials) terminal.err(line);
 }

@@ -34,7 +34,6 @@ interface UpOptions {
   readonly json?: boolean;
 }
 
-/** Adds `up` to the program. */
 export function register(program: Command): void {
   program
     .command("up")
@@ -129,7 +128,10 @@ async function up(options: UpOptions): Promise<void> {
   }
 }
 
-/** The launcher's options for a configuration, whose warnings this shows. `before`: the run that it changes. */
+/**
+ * Builds the launcher's options from a configuration, and shows its warnings. On a reload, `before` is the current
+ * plan.
+ */
 function launchOptions(
   options: UpOptions,
   { config, input, notices, secrets }: UsableSource,
@@ -159,7 +161,7 @@ function launchOptions(
   };
 }
 
-/** Settings that suit the site of `--origin`, unless the user has a configuration. */
+/** Adapts the example's settings to the site of `--origin`, unless the user has written a configuration. */
 async function adaptedFor(
   { origin = [], config, port }: UpOptions,
   file: string,
@@ -202,7 +204,7 @@ interface ChosenRegions {
   readonly notice?: string;
 }
 
-/** The regions that the user names, configured or not. By default as many of the configured ones as fit into memory. */
+/** The regions to run: those of `--regions`, or else as many configured ones as fit into memory. */
 function chooseRegions(config: Config, wanted: readonly RegionId[] | undefined, running = 0): ChosenRegions {
   if (wanted !== undefined) return { regions: wanted };
   // A restart frees the memory of the running regions.

@@ -7,7 +7,6 @@ import { addWranglerFile, notesOnOwnFolder } from "../../package/wrangler-file.n
 import { EXIT } from "../exit-codes.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 
-/** Adds `wrangler`. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   program
     .command("wrangler")
@@ -39,7 +38,7 @@ async function watchSecretsFor(words: readonly string[]): Promise<(() => Promise
     return undefined;
   // Imported here, because it loads wrangler.
   const { watchSelected } = await import("../../deploy/secrets/apply-secrets.node.ts");
-  // wrangler itself reports a mistake in its files.
+  // Errors are ignored, because wrangler itself reports mistakes in its files.
   return watchSelected(environment).catch(() => undefined);
 }
 
@@ -48,6 +47,6 @@ async function optionsForDev(words: readonly string[], terminal: Terminal): Prom
   if (command !== "dev") return [];
   // Imported here, because it loads wrangler.
   const { secretsForDev } = await import("../../deploy/wrangler/secrets-for-dev.node.ts");
-  // wrangler itself reports a mistake in its files.
+  // Errors are ignored, because wrangler itself reports mistakes in its files.
   return secretsForDev(environment, (text) => terminal.err(text)).catch(() => []);
 }

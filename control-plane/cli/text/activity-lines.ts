@@ -1,5 +1,5 @@
-// The lines that `meridian up` prints in a terminal while it runs: one for each request, and own code's `console.log`.
-// Beyond what a person can read, a second's further lines are summed up in one.
+// The lines that `meridian up` prints in a terminal while it runs: one for each request, and the `console.log` output
+// of a team's own code. If a second has more lines than a person can read, the rest are summarized in one.
 
 import { formatPlural } from "../../../config/runtime/text/wording.ts";
 import { withoutSignature } from "../../../config/runtime/url/signed-url.ts";
@@ -10,13 +10,16 @@ export const LINES_IN_A_SECOND = 25;
 const TARGET_CHARACTERS = 100;
 const LOG_CHARACTERS = 2_000;
 
-/** Its text may hold whatever a visitor has sent, so the printer must escape it. */
+/** One line of output. Its text may contain anything that a visitor has sent, so the printer must escape it. */
 export interface ActivityLine {
   readonly tone: "hit" | "error" | "plain";
   readonly text: string;
 }
 
-/** `hit`, or why the response is none, by `Cache-Status`. As in the hit ratio, a shield's hit is a region's miss. */
+/**
+ * A request's outcome according to `Cache-Status`: `hit`, or the reason why not. A hit at the shield counts as a miss,
+ * as in the hit ratio.
+ */
 function outcomeOf({ cacheStatus, code, status }: Extract<Activity, { kind: "request" }>): string {
   const member = cacheStatus?.split(", ").at(-1) ?? "";
   if (/;(?:hit|collapsed)\b/.test(member)) return "hit";
@@ -45,7 +48,7 @@ export class ActivityLines {
   #shown = 0;
   #omitted = { requests: 0, hits: 0, errors: 0, logs: 0 };
 
-  /** The lines to print at once; none if this second has had enough. */
+  /** Returns the lines to print for an activity, or none if this second's limit is reached. */
   add(activity: Activity): ActivityLine[] {
     const lines = linesOf(activity);
     if (this.#shown++ < LINES_IN_A_SECOND) return lines;

@@ -6,10 +6,9 @@ import type { Terminal } from "../terminal.node.ts";
 import { formatBytes, formatCount, formatShare } from "./measures.ts";
 import { drawTable, optional, right } from "./table.node.ts";
 
-/** Which caches the table lists. */
 export type ListedCaches = "notable" | "all";
 
-/** A cache's fill. As in the dashboard, rounding makes no cache look empty or full. */
+/** Formats how full a cache is, in per cent. As in the dashboard, it never rounds to 0 or 100. */
 export const formatFill = (ratio: number): string =>
   formatShare(ratio > 0 && ratio < 1 ? Math.min(0.999, Math.max(0.001, ratio)) : ratio);
 

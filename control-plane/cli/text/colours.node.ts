@@ -1,6 +1,6 @@
-// Tells this command line's colours from those in foreign text, which could colour or hide output. Until a line is
-// written, each sequence of ours has a random number as its first parameter, which no input can know. `forTerminal`
-// removes the number, and escapes every other sequence.
+// Distinguishes the command line's own colours from escape sequences in untrusted text, which could colour or hide
+// output. Our sequences carry a random number, which no input can know, as their first parameter. When a line is
+// written, `forTerminal` removes the number and escapes all other sequences.
 
 import { randomInt } from "node:crypto";
 import pc from "picocolors";
@@ -9,7 +9,7 @@ import { printable } from "../../../config/runtime/text/printable.ts";
 export type Colours = ReturnType<typeof pc.createColors>;
 
 const START = "\u001b[";
-/** A marked sequence is still a colour's, so tables give it no width. */
+/** The start of our own colour sequences. With the random number they are still valid, so tables give them no width. */
 const MARKED = `${START}${randomInt(2 ** 47, 2 ** 48)};`;
 
 /** Colours that `forTerminal` lets through. They leave text unchanged unless `isColorSupported`. */
@@ -25,7 +25,7 @@ export function ownColours({ isColorSupported }: Pick<Colours, "isColorSupported
   return Object.fromEntries(marked) as Colours;
 }
 
-/** `text` with foreign control characters escaped and our colours still marked: it has the width that it will have. */
+/** Escapes untrusted control characters, and keeps our colours with their marker. The result has its final width. */
 export const withOwnColoursOnly = (text: string): string => text.split(MARKED).map(printable).join(MARKED);
 
 /** `text` as it is written: with our colours, and with all other control characters escaped. */

@@ -39,7 +39,7 @@ export function comparisonText({ changes, lost }: RunComparison, before: string,
   ].join("\n");
 }
 
-/** Why the build fails: the limit, and what exceeds it. */
+/** The message for an exceeded `--fail-if` limit, with the percentiles that exceed it. */
 export const slowdownText = ({ text }: SlowdownLimit, changes: readonly QuantileChange[]): string =>
   `Slower than ${text} allows: ${changes
     .map(({ place, kind, percentile, before, after }) => {
@@ -48,7 +48,10 @@ export const slowdownText = ({ text }: SlowdownLimit, changes: readonly Quantile
     })
     .join(", ")}.`;
 
-/** Why a slowdown proves nothing: the measuring machine was busier. Both are shares of its processors. */
+/**
+ * The note that a slowdown may be due to a busier measuring machine. `before` and `after` are its processor load, from
+ * 0 to 1.
+ */
 export const busierText = (before: number, after: number): string =>
   `This machine's processors were ${Math.round(after * 100)} % busy, and ${Math.round(before * 100)} % before, which may be the ` +
   "reason. Measure again while it has less to do.";

@@ -8,7 +8,10 @@ import type { Terminal } from "../terminal.node.ts";
 import { formatShare } from "./measures.ts";
 import { drawTable } from "./table.node.ts";
 
-/** Differences that `config diff` prints, and characters of each value: a list of redirects may have megabytes. */
+/**
+ * The most differences that `config diff` prints. Each value is cut short too, because a list of redirects may have
+ * megabytes.
+ */
 const SHOWN_DIFFERENCES = 500;
 const DIFFERENCE_CHARACTERS = 4_096;
 
@@ -34,8 +37,8 @@ export function differencesText(version: string, found: readonly Difference[], {
 }
 
 /**
- * A line for each kind of setting that a file has, and that no version changes. `redeploy`: the command that deploys a
- * trial again.
+ * The lines about a file's settings that need a deployment, or that could not be compared. For a trial, `redeploy` is
+ * the command that deploys it again.
  */
 export function unappliedText({ needsDeployment, notCompared }: Unapplied, redeploy?: string): string[] {
   const remedy = redeploy === undefined ? "a deployment, or a restart of the local run." : `a new trial:  ${redeploy}`;
@@ -63,7 +66,7 @@ export function previewText({ checked, changed }: Preview, terminal: Screen): st
   return `${drawTable(["URL", "CHANGE", "FROM", "TO"], rows, terminal)}\n\n${count}`;
 }
 
-/** How far a change is, in one line. */
+/** Describes the progress of a canary or a rollout. */
 export function progressText({ trial: canary, regions, version, versions, changes }: ConfigState): string {
   if (canary !== undefined) {
     const { counted } = canary;

@@ -1,4 +1,5 @@
-// The table of `status` that says where requests ended. Its rows add up to the requests, like the dashboard's bar.
+// The table of `status` that shows where requests ended, such as at the edge or in a region. Each request counts in one
+// row, as in the dashboard's bar.
 
 import type { z } from "zod";
 import type { Endings } from "../../../config/runtime/metrics/endings.ts";
@@ -25,21 +26,27 @@ export function endingLines({ total }: Stats, terminal: Terminal): readonly stri
   return ["", table, ...cachedMissLines(total)];
 }
 
-/** A line if the table seems to show more hits than the hit ratio. */
+/**
+ * A note for when the table seems to show more hits than the hit ratio, because a cache served requests that count as
+ * misses.
+ */
 function cachedMissLines({ requests, hitShare, endedAt }: Stats["total"]): readonly string[] {
   if (endedAt === undefined) return [];
   const count = cachedMisses(endedAt, Math.round((hitShare ?? 0) * (requests - excludedIn(endedAt))));
   return count === 0 ? [] : [cachedMissesText(count, formatCount)];
 }
 
-/** The period of the totals, as a sentence after a space. It begins with the oldest region's counters. */
+/** A sentence, with a leading space, on how long ago the first region began counting. */
 export function periodText({ at, regions }: Stats): string {
   const starts = regions.flatMap(({ since }) => (since === undefined ? [] : Date.parse(since)));
   if (starts.length === 0) return "";
   return ` Counting began ${formatAge(millis(Date.parse(at) - Math.min(...starts)))} ago.`;
 }
 
-/** Releases up to 0.22.0 tell only hits apart, and count coalesced requests among those of the region. */
+/**
+ * Derives the table's counts for releases up to 0.22.0. They report only where hits came from, and count coalesced
+ * requests as the region's hits.
+ */
 function earlierEndings({ requests, hitsFrom, coalescedFollowers }: Stats["total"]): Partial<Endings> {
   if (hitsFrom === undefined) return { unknown: requests };
   const { edge } = hitsFrom;

@@ -28,7 +28,7 @@ export function formatAge(value: Millis): string {
   return seconds < 86_400 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86_400)} d`;
 }
 
-/** A share of 1 in per cent; a dash where there is none. */
+/** Formats a ratio as a percentage, and null as a dash. */
 export const formatShare = (value: number | null): string => (value === null ? "-" : `${(value * 100).toFixed(1)} %`);
 
 /** 12345 as `12,345`. */

@@ -7,11 +7,11 @@ import type { PrefetchResult } from "../../api/prefetch/lines.ts";
 import { LIST_LIMITS } from "../../lists/limits.ts";
 import { formatBytes } from "./measures.ts";
 
-/** So many URLs in so many regions, in words. */
+/** The size of a prefetch, such as `3 URLs in 2 regions each`. */
 export const extentOf = (urls: number, regions: number): string =>
   `${formatPlural(urls, "URL")} in ${formatPlural(regions, "region", "regions each")}`;
 
-/** A result for people, without its failures. */
+/** Summarizes a prefetch's result, without listing the failed URLs. */
 export function resultLines(result: PrefetchResult): string[] {
   const { urls, regions, warm, alreadyWarm, unstored, passedOver, failed, omitted } = result;
   const read = formatBytes(bytes(result.bytes));

@@ -1,4 +1,4 @@
-// A region's shards in words, and a change under way.
+// Describes a region's shards for `status` and `region shards`.
 
 import type { z } from "zod";
 import { formatPlural } from "../../../config/runtime/text/wording.ts";
@@ -16,7 +16,7 @@ export function namedShards(weights: readonly number[]): string {
   return weights.every((weight) => weight === 1) ? count : `${count} (weights ${weights.join()})`;
 }
 
-/** A region's shards, and a change under way. */
+/** A sentence on how many shards a region has, with any pending or recent change. */
 export function ringText(region: ReportedRegion): string {
   const { id, ring } = region;
   const now = `${id} has ${namedShards(weightsIn(region))}`;

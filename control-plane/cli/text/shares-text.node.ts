@@ -12,15 +12,15 @@ type PerShard = readonly number[];
 /** The members that `--json` adds to the region. All are ratios from 0 to 1. */
 export interface ShardShares {
   readonly shares: PerShard;
-  /** Before the last change, unless another is pending. */
+  /** Each shard's share of the keys before the last change. Absent while another change is pending. */
   readonly sharesBefore?: PerShard;
-  /** After a pending change. */
+  /** Each shard's share of the keys after the pending change. */
   readonly sharesNext?: PerShard;
-  /** The keys that this change gives to another shard. */
+  /** The share of keys that the pending or last change moves to another shard. */
   readonly movedShare?: number;
 }
 
-/** The shares under `weights`, compared with the `next` weights, or else with those `before`. */
+/** Each shard's share of the keys under `weights`, compared with the `next` weights, or else with those `before`. */
 export function sharesOf(
   region: RegionId,
   { weights, next, before }: { weights: PerShard; next: PerShard | undefined; before: PerShard | undefined },
@@ -47,6 +47,6 @@ export function sharesText(all: ShardShares, terminal: Terminal): string {
   return `${table}\n\n${moved === 0 ? `No key ${verb}.` : `${shareText(moved)} of the keys ${verb} to another shard.`}`;
 }
 
-/** A tiny share must not read like that of a shard without keys. */
+/** Formats a share of keys. A tiny one is not rounded to 0, which would suggest a shard without keys. */
 const shareText = (share: number | undefined): string =>
   share !== undefined && share > 0 && share < 0.0005 ? "< 0.1 %" : formatShare(share ?? null);

@@ -7,7 +7,7 @@ import type { Terminal } from "../terminal.node.ts";
 import { withOwnColoursOnly } from "./colours.node.ts";
 import { verbatim, widthOf, wrap, wrapProse } from "./wrap.node.ts";
 
-/** A column's title; numbers are easier to compare in one that is aligned to the right. */
+/** A column's title, optionally with its alignment and whether a narrow terminal may hide it. */
 export type Column = string | { readonly title: string; readonly isRight?: true; readonly isOptional?: true };
 
 export const right = (title: string): Column => ({ title, isRight: true });
@@ -21,9 +21,9 @@ export const optional = (column: Column): Column => ({ ...described(column), isO
 type Rows = readonly (readonly string[])[];
 
 const GAP = "  ";
-/** Text in a narrower column is hard to read. */
+/** The least width of a wrapped column. Narrower text is hard to read. */
 const MIN_WRAPPED_WIDTH = 24;
-/** Optional columns give way until a wrapped column has room for a usual URL. */
+/** Optional columns are hidden until the wrapped column has this width, which fits a usual URL. */
 const GOOD_WRAPPED_WIDTH = 36;
 
 const NO_LINES = {

@@ -1,5 +1,6 @@
 // Output of `meridian up`: the steps of the start with their times, the addresses, a few commands to try, and later the
-// run's events. As text for people, or as one JSON object per line. The last line of a start is fixed.
+// run's events. As text for people, or as one JSON object per line. In text, a start always ends with "Meridian is
+// ready".
 
 import pc from "picocolors";
 import { shellWord } from "../../input/shell-word.ts";
@@ -13,7 +14,7 @@ import { columnsOf, wrap } from "./wrap.node.ts";
 
 export interface Display {
   readonly event: (event: LaunchEvent) => void;
-  /** Only in a terminal. */
+  /** Prints a request, or a log line of a team's own code. Absent unless the output is a terminal. */
   readonly activity?: ((activity: Activity) => void) | undefined;
   readonly ready: (cluster: Cluster, options: LaunchOptions) => void;
   readonly stopping: () => void;
@@ -22,7 +23,6 @@ export interface Display {
 const colours = ownColours(pc);
 const say = (line: string): void => console.log(wrap(forTerminal(line), columnsOf(process.stdout)));
 
-/** A display on standard output. */
 export const createDisplay = (asJson: boolean): Display => (asJson ? jsonDisplay() : textDisplay());
 
 function jsonDisplay(): Display {
@@ -56,10 +56,10 @@ function textDisplay(): Display {
   };
 }
 
-/** Lines of requests after which the dashboard's link has left a screen. */
+/** The dashboard's link is repeated after this many lines of requests, when it has scrolled off the screen. */
 const SCREEN_LINES = 40;
 
-/** `reminder`: lines to repeat once in each screen. */
+/** Returns a function that prints activities, and repeats the `reminder` lines every `SCREEN_LINES` lines. */
 function activityPrinter(reminder: readonly string[]): (activity: Activity) => void {
   let printed = 0;
   const lines = new ActivityLines();
@@ -74,7 +74,7 @@ function activityPrinter(reminder: readonly string[]): (activity: Activity) => v
   return (activity) => print(lines.add(activity));
 }
 
-/** What the run stands in front of, and whether it follows its files. */
+/** The lines that name the run's origins, and say whether saved files are applied. */
 function setUp(cluster: Cluster, { config, originUrls, reloads }: LaunchOptions): string[] {
   const origins = originUrls ?? Object.values(config.origins).map(({ url }) => url);
   return [
@@ -85,7 +85,7 @@ function setUp(cluster: Cluster, { config, originUrls, reloads }: LaunchOptions)
   ];
 }
 
-/** Only the mistakes in a saved file take several lines. */
+/** Splits an event's text into lines. Only a reload has several, for the mistakes in a saved file. */
 const linesOf = ({ kind, text }: Exclude<LaunchEvent, { kind: "step" }>): string[] =>
   kind === "reload" ? text.split("\n") : [text];
 

@@ -7,13 +7,22 @@ const MARK = "\ufdd0";
 // biome-ignore lint/suspicious/noControlCharactersInRegex: a colour begins with the escape character
 const COLOUR = /\u001b\[[\d;]*m/g;
 const DOUBLE_WIDTH = /[\u2e80-\ua4cf\uac00-\ud7a3\uff01-\uff60\p{Emoji_Presentation}]/gu;
-/** A sentence is not code. A line with a deeper indent continues the text beside a label. */
+/**
+ * Matches a line of code: indented by 4 to 11 spaces, and not a sentence. Deeper lines continue the text beside a
+ * label.
+ */
 const CODE = /^ {4,11}(?![A-Z].*\.$)\S/;
 /** An indented command. */
 const EXAMPLE = /^ {2}(?:[A-Z_]+=\S+ |\S.* (?:&&|\|) )?(?:npx|curl) /;
-/** What the rest of a line hangs below: a short label with its gap, or else the indent with any bullet. */
+/**
+ * Matches the prefix whose width becomes the indent of wrapped lines: a short label and its gap, or else the indent and
+ * any bullet.
+ */
 const LABEL = /^(?:.{1,39}[^:]|.{1,16}) {2}(?=\S)|^ *(?:->? |\+ )?/;
-/** A command or options after a colon; a command in a sentence; quoted text; a number with its unit. */
+/**
+ * Matches text that must not be broken: a command or options after a colon, a command in a sentence, quoted text, or a
+ * number with its unit.
+ */
 const PHRASE = new RegExp(
   [
     /(?<=: +)(?:npx |npm |curl |--)(?:"[^"]*"|'[^']*'|.)*?(?=[.,;] | {2}| \(|$)/,
@@ -34,11 +43,11 @@ export const columnsOf = (
   words: readonly string[] = process.argv,
 ): number | undefined => (stream.isTTY === true && !words.includes("--json") && stream.columns) || undefined;
 
-/** Marks whole lines, so that the terminal writes them as they are. */
+/** Marks each line of `text`, so that `wrap` leaves it alone. */
 export const verbatim = (text: string, { columns }: { readonly columns?: number | undefined }): string =>
   columns === undefined ? text : MARK + text.replaceAll("\n", `\n${MARK}`);
 
-/** `text` within `columns`. */
+/** Wraps `text` to `columns`, except for code, commands and lines marked by `verbatim`. */
 export function wrap(text: string, columns = Number.POSITIVE_INFINITY): string {
   return text
     .split("\n")
@@ -49,10 +58,13 @@ export function wrap(text: string, columns = Number.POSITIVE_INFINITY): string {
     .join("\n");
 }
 
-/** Joins the unindented lines of a sentence, which would otherwise wrap raggedly. A gap precedes a command, which ends its line. */
+/**
+ * Joins the unindented lines of a sentence, which would otherwise wrap raggedly. A line with a double space is left
+ * alone, because a command follows that gap and must end its line.
+ */
 export const joinSentences = (text: string): string => text.replace(/^(?!.* {2})(\S.*[^.:\n])\n(?=[!-~])/gm, "$1 ");
 
-/** One line of prose as lines. Only a line with a single word or phrase is wider than `columns`. */
+/** Wraps one line of prose. A resulting line exceeds `columns` only if it is a single word or unbreakable phrase. */
 export function wrapProse(line: string, columns: number): string[] {
   if (2 * line.length <= columns || widthOf(line) <= columns) return [line];
   const indent = widthOf(LABEL.exec(line.replace(COLOUR, ""))?.[0] ?? "");
