@@ -11,7 +11,10 @@ export interface CheckResult {
   readonly detail: string;
   /** Advice for the user. Only `ok` has none. */
   readonly advice?: string;
-  /** The check did not run, or had nothing to evaluate. Its severity is `ok`, because scripts know only three. */
+  /**
+   * The check did not run, or had nothing to evaluate. Its severity is `ok`, because scripts expect only the three
+   * severities.
+   */
   readonly skipped?: true;
 }
 

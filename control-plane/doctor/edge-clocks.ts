@@ -1,11 +1,11 @@
-// Checks whether the clocks of a data centre differ by less than shared long leases assume. Each reading was taken
-// between its request and its response, so this machine's own clock only has to run steadily.
+// Checks that the clocks of one data centre's edges agree as closely as Meridian assumes when they share a long lease.
+// Each clock was read between a request and its response, so this machine's clock need only run steadily, not be right.
 
 import { LIMITS } from "../../config/limits.ts";
 import type { EdgeClock } from "../api/observe/diagnosis.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
 
-/** An edge's clock, and when it was requested and received by this machine's. */
+/** An edge's time, and the local times at which its request was sent and its response arrived. */
 export interface ClockReading extends EdgeClock {
   readonly sentAt: number;
   readonly receivedAt: number;
@@ -14,7 +14,7 @@ export interface ClockReading extends EdgeClock {
 const CHECK = "clocks of edges";
 const ONLY_LONG_LEASES = "It matters only for routes with edgeLeaseSeconds";
 
-/** `readings`: those that succeeded. */
+/** Compares the clocks of different isolates in one data centre. `readings` contains only successful ones. */
 export function checkEdgeClocks(readings: readonly ClockReading[]): CheckResult {
   const pairs = readings.flatMap((one) =>
     readings

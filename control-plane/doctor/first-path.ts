@@ -1,6 +1,6 @@
-// Where `doctor` begins if nobody names a page. An image server or an API may have nothing at `/`, so `init` keeps the
-// address that it was given as the origin's `checkPath`. Among several origins that path is a health check, which shows
-// nothing of the site.
+// Chooses the page at which `doctor` begins without `--url`. An image server or an API may have nothing at `/`, so
+// `init` saves the path that it was given as the origin's `checkPath`. In a group of several origins that path is a
+// health check, so `/` is used instead.
 
 import { originGroup } from "../../config/schema/origin-group.ts";
 import type { Config } from "../../config/schema/schema.ts";
@@ -10,6 +10,6 @@ export function firstPathOf(name: string, config: Pick<Config, "origins">): stri
   const groups = Object.keys(config.origins).map((each) => originGroup(each, config));
   const hasOthers = groups.some((group) => group.length > 1 && group.includes(name));
   const path = config.origins[name]?.checkPath ?? "/";
-  // As a reference, a path with two slashes would name another host.
+  // A path that starts with `//` would resolve to another host.
   return hasOthers || path.startsWith("//") ? "/" : path;
 }

@@ -1,5 +1,6 @@
-// Whether Meridian can make a site faster at all (site/limits-of-help.ts). These warnings stand before all others,
-// because no other advice changes them. A site whose pages get hits, as with the recipe's hook, gets none about its pages.
+// Checks whether Meridian can make a site faster at all (site/limits-of-help.ts). These warnings come first, because no
+// other advice changes them. There is no warning about pages if they get hits anyway, for example through a team's own
+// code.
 
 import { originPlace, regionsOf } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
@@ -21,7 +22,7 @@ export const checkDetours = (config: Pick<Config, "origins" | "regions">): Check
 /** A warning if the origin lets no two guests share a page. */
 export function checkSharedPages(info: SiteInfo): CheckResult[] {
   const urls = info.kind === "observed" ? info.urls : [];
-  // The owner has turned the cache off on a bypass route.
+  // Bypass routes are left out, because the owner has turned their cache off on purpose.
   const pages = urls.filter(
     ({ plan, direct }) => plan.route.mode === "cache" && direct[0].some((one) => htmlOf(one) !== ""),
   );

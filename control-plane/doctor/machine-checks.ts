@@ -5,7 +5,7 @@ import type { Bytes } from "../../config/runtime/units.ts";
 import { regionsThatFit } from "../local/prepare/region-count.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
 
-/** What only a clone needs: its scripts and tests use them. */
+/** The tools that only a clone of Meridian needs, for its scripts and tests. */
 export interface CloneInfo {
   /** npm's version; undefined if npm does not run. */
   readonly npm: string | undefined;
@@ -28,11 +28,11 @@ export interface MachineInfo {
   /** The local run's front door, while it runs. */
   readonly frontDoor?: string | undefined;
   readonly availableMemory: Bytes;
-  /** The setting; absent without a valid configuration. */
+  /** The configuration's `memoryMiB`; absent without a valid configuration. */
   readonly memoryMiB?: number | undefined;
   /** The configured regions that do not run yet. */
   readonly regions: readonly RegionId[];
-  /** Absent for the installed package. */
+  /** Absent if Meridian runs as an installed package instead of a clone. */
   readonly clone?: CloneInfo;
 }
 

@@ -13,8 +13,8 @@ import type { CloneInfo, MachineInfo, NeededPort } from "./machine-checks.ts";
 const runProgram = promisify(execFile);
 
 /**
- * `configured`: the configuration's regions. `run`: the local run; "none" before one; "other" for a CDN of which this
- * folder has no record, such as a deployment.
+ * Inspects this machine. `run` is the local run's record, "none" if there is no run, or "other" if the checked CDN has
+ * no record in this folder, such as a deployment.
  */
 export async function machineInfo(
   configured: readonly RegionId[],
@@ -38,7 +38,7 @@ async function cloneInfo(): Promise<CloneInfo> {
   return { npm, packageError, browser: findBrowser() };
 }
 
-/** On Windows, npm needs a shell. */
+/** npm's version, if it runs. It is called through a shell, which Windows needs. */
 const npmVersion = (): Promise<string | undefined> =>
   promisify(exec)("npm --version").then(
     ({ stdout }) => stdout.trim(),
@@ -52,7 +52,7 @@ const findPackageError = (): Promise<string | undefined> =>
     ({ stdout, message }: { readonly stdout?: string; readonly message: string }) => stdout?.trim() || message,
   );
 
-/** A run holds all its other ports itself. */
+/** The ports of a run's stopped regions. Only these can be taken, because the run holds all its others. */
 const portsOfStoppedRegions = ({ regions, admin }: RunRecord): NeededPort[] =>
   Object.entries(regions)
     // While the run starts, its regions have no pid either.

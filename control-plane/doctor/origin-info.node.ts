@@ -11,7 +11,7 @@ import { pathAndQuery, type SeenResponse } from "../site/response.ts";
 import { zoneSignsOf } from "../site/zone-signs.ts";
 import type { OriginInfo } from "./origin-checks.ts";
 
-/** Linked pages that `doctor` and `deploy` request from each origin, to see in which headers it sends tags. */
+/** How many linked pages `doctor` and `deploy` request from each origin, to see in which headers it sends tags. */
 export const ORIGIN_PAGES = 6;
 
 /** Information about all origins except the example, which runs only with the CDN. */

@@ -7,7 +7,7 @@ import { isChallenged, ZONE_SIGNS } from "../site/zone-signs.ts";
 import { type CheckResult, ok, unsettled, warning } from "./check-result.ts";
 
 const CHECK = "plain HTTP";
-/** No server has this token, so its 404 is a good sign. */
+/** A made-up ACME challenge. No server has its token, so a 404 from the origin shows that challenges get through. */
 const CHALLENGE_PATH = "/.well-known/acme-challenge/meridian-doctor";
 
 /** The results for the site of the https page `page`. It sends two GETs. */
@@ -37,6 +37,6 @@ export async function checkPlainHttp(
   ];
 }
 
-/** A response from an origin has `Cache-Status`. */
+/** Whether Meridian itself has refused a request. An origin's error would have `fwd-status` in `Cache-Status`. */
 const isOwnRefusal = (response: SeenResponse): boolean =>
   response.status >= 400 && isFromMeridian(response) && !/;fwd-status=/.test(response.headers["cache-status"] ?? "");

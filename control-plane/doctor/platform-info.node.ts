@@ -1,5 +1,5 @@
-// Has a CDN probe its platform, for a page and a file that the site's comparison has found. Then it sends the same
-// requests to the origin itself, so that the platform's changes can be told from the origin's own behaviour.
+// Runs a deployment's probes of Cloudflare, which fetch a page and a file from the origin. Then it sends the same
+// requests from this machine, to distinguish what Cloudflare changes from the origin's own behaviour.
 
 import { LIMITS } from "../../config/limits.ts";
 import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../config/rpc/probes.ts";
@@ -15,10 +15,13 @@ import type { DirectReplies, PlatformInfo } from "./probe-checks.ts";
 import { hostAtOrigin, type ObservedUrl } from "./site/observation.ts";
 import type { SiteInfo } from "./site/site-checks.ts";
 
-/** Readings of edges' clocks. They are requested at once, so each has its own connection and may reach another machine. */
+/**
+ * How many times an edge's clock is read. The requests are concurrent, so each has its own connection and may reach
+ * another machine.
+ */
 const CLOCK_READINGS = 16;
 
-/** What the CDN's probes and this machine see. */
+/** Gathers the results of the CDN's probes, the origins' direct responses, and readings of edges' clocks. */
 export async function platformInfo(client: ApiClient, site: SiteInfo, trial?: Trial): Promise<PlatformInfo> {
   const visited = site.kind === "observed" ? site.urls : [];
   // Requests through a binding do not show how the platform treats those to a server.
@@ -45,7 +48,10 @@ async function readClocks(client: ApiClient): Promise<ClockReading[]> {
   return (await Promise.all(Array.from({ length: CLOCK_READINGS }, read))).flat();
 }
 
-/** For each origin a page, with tags if there is one, and then a file. If nothing works, the first URL. */
+/**
+ * Chooses the URLs to probe: for each origin a page and a file, preferably with `Cache-Tag`. If none has status 200,
+ * the first URL.
+ */
 function chooseUrls(urls: readonly ObservedUrl[]): ObservedUrl[] {
   const hasTags = ({ direct }: ObservedUrl): number => Number(direct[0][0]?.headers["cache-tag"] !== undefined);
   const chosen = new Map<string, ObservedUrl>();
@@ -60,7 +66,7 @@ function chooseUrls(urls: readonly ObservedUrl[]): ObservedUrl[] {
   return chosen.size === 0 ? urls.slice(0, 1) : [...chosen.values()].slice(0, LIMITS.probedUrls);
 }
 
-/** The CDN adds the origin's secret itself. */
+/** Describes a URL for the CDN to probe. The origin's secret header is left out, because the CDN adds it. */
 function probedUrlOf({ url, plan }: ObservedUrl): ProbedUrl {
   const headers = Object.entries(plan.originHeaders).filter(([name]) => name !== plan.origin.secretHeader?.name);
   return {

@@ -1,6 +1,6 @@
 // Checks whether another region is clearly nearer to an origin than its shield, from the times that a deployment has
-// measured (edge/serve/origin-times.worker.ts). Every time includes the origin's own, so only differences count. The
-// result is `ok` only if every region was timed, and never worse than a warning.
+// measured (edge/serve/origin-times.worker.ts). Each time includes the origin's processing, so only differences between
+// regions count. The result is `ok` only if every region was timed, and never worse than a warning.
 
 import type { OriginTimes, RegionTimes } from "../../config/rpc/probes.ts";
 import { roundTrip } from "../../config/runtime/geo/distance.ts";
@@ -42,7 +42,7 @@ function checkShield({ origin, shield, decidedBy, regions }: OriginTimes): Check
   const check = `shield of ${origin}`;
   const own = regions.find(({ region }) => region === shield) ?? { fault: "no result" };
   if ("fault" in own) return unsettled(check, `${shield} could not time the origin: ${own.fault}`, AGAIN);
-  // A firewall that refuses one region, or a cache that serves one, responds sooner than the origin would.
+  // Only regions with the same kind of response are compared: a firewall or a cache responds sooner than the origin.
   const timed = regions.filter(
     (times): times is Timed => "status" in times && describeResponse(times) === describeResponse(own),
   );
@@ -77,7 +77,10 @@ function checkShield({ origin, shield, decidedBy, regions }: OriginTimes): Check
 
 const placeOf = (region: RegionId) => REGIONS[REGIONS[region].runsIn ?? region].place;
 
-/** The ways from two regions to one server are together no shorter than the way between them. A quarter is generous. */
+/**
+ * Whether two distant regions both got responses too fast for one server. Their times should add up to at least the
+ * round trip between them. To be safe, only less than a quarter of it counts.
+ */
 function isTooFast(a: Timed, b: Timed): boolean {
   const between = roundTrip(placeOf(a.region), placeOf(b.region));
   return between >= FAR_APART_MILLIS && min(a) + min(b) < between / 4;

@@ -1,5 +1,5 @@
 // What `meridian doctor` says about a trial (config/deployment/trial.ts). A trial is the cheapest way to observe the
-// platform, so the answers to Meridian's open questions are shown even if their checks have passed.
+// platform, so checks of its undocumented behaviour are shown even if they pass.
 
 import type { Trial } from "../api/observe/diagnosis.ts";
 import { type CheckResult, skipped } from "./check-result.ts";
@@ -14,7 +14,10 @@ export const isOpenQuestion = ({ check }: CheckResult): boolean =>
 
 const accountOf = (url: string): string | undefined => /^https:\/\/[\w-]+\.([\w-]+)\.workers\.dev$/.exec(url)?.[1];
 
-/** The trial's site, if it is in the account of its control API. The site gets cookies and passwords. */
+/**
+ * The trial's site, but only if it is in the same account as the control API, because it will receive cookies and
+ * passwords.
+ */
 export function siteOfTrial({ site }: Trial, api: string): string | undefined {
   const account = accountOf(new URL(api).origin);
   return account !== undefined && account === accountOf(site) ? site : undefined;

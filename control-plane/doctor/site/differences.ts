@@ -1,7 +1,7 @@
-// How a URL's responses through Meridian differ from the origin's own, and which setting mends that. A difference
-// counts only in something that the origin returns unchanged before and after the visits through Meridian. Changes that
-// the route's actions make do not count as differences. Of status, redirect, type, language and content only the first
-// difference is reported, because the later ones follow from it.
+// Finds how a URL's responses through Meridian differ from the origin's own, and which setting would fix that. A
+// property is compared only if the origin returns it unchanged before and after the visits through Meridian. Changes by
+// the route's actions are ignored. Of status, redirect, type, language and content, only the first difference is
+// reported, because it causes the later ones.
 
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { isImage } from "../../../edge/request/image-url.ts";
@@ -23,13 +23,13 @@ import {
 
 const VISITORS = [0, 1] as const;
 
-/** Whether both sides have responded to all visits, and with the page itself. */
+/** Whether both the origin and Meridian have responded to all visits, without a rate limit or a waiting room. */
 export const isComparable = ({ direct, through, errors }: ObservedUrl): boolean =>
   (errors.direct ?? errors.through) === undefined &&
   direct[0].length > 0 &&
   ![...direct, ...through].flat().some(isThrottled);
 
-/** The differences of a URL; their details do not name it. */
+/** A result for each difference between the origin and Meridian for one URL. The caller adds the URL to their texts. */
 export function differencesOf(observed: ObservedUrl): CheckResult[] {
   if (!isComparable(observed)) return [];
   const status = statusDifference(observed);
@@ -49,7 +49,10 @@ export function differencesOf(observed: ObservedUrl): CheckResult[] {
   return [response, corsDifference(observed), ...cookieDifferences(observed)].filter((found) => found !== undefined);
 }
 
-/** A response through Meridian whose aspect is not the one that its visitor gets directly. */
+/**
+ * Finds a response through Meridian that differs in `aspect` (such as its status) from what the same visitor got
+ * directly.
+ */
 function changeOf(
   { direct, through }: ObservedUrl,
   aspect: Aspect,
@@ -58,7 +61,7 @@ function changeOf(
     if (stableValue(direct[visitor], aspect) === undefined) continue;
     for (const [round, response] of through[visitor].entries()) {
       const [expected, found] = [aspect(direct[visitor][round] ?? response), aspect(response)];
-      // What only the very first request got is the origin's own start, not its way with new visitors.
+      // A value that the origin sent only once may be due to its start-up, so it is not expected of Meridian.
       const isConfirmed = direct.flat().filter((each) => aspect(each) === expected).length > 1;
       if (found !== expected && isConfirmed)
         return { text: `${expected} directly, but ${found} through Meridian`, response };
@@ -71,7 +74,10 @@ function changeOf(
 const wasCached = ({ through: [[first]] }: ObservedUrl): boolean =>
   first !== undefined && missCauseOf(first) === undefined;
 
-/** A purge if a response from before the comparison is one that the origin now sends to nobody; otherwise a setting. */
+/**
+ * Advises a purge if a response that was cached before the comparison matches nothing that the origin sends now.
+ * Otherwise advises a setting.
+ */
 function adviceFor(observed: ObservedUrl, aspect: Aspect): string {
   const { direct, through, varied } = observed;
   const current = new Set([...direct.flat(), ...varied.map(({ response }) => response)].map(aspect));
@@ -80,7 +86,9 @@ function adviceFor(observed: ObservedUrl, aspect: Aspect): string {
   return settingFor(observed, aspect);
 }
 
-/** The setting for an aspect that depends on a part of the request which shared fills do not send. */
+/**
+ * Advises a setting for a difference that is due to a header, cookie or parameter which Meridian's fills do not send.
+ */
 function settingFor(observed: ObservedUrl, aspect: Aspect): string {
   const setting = settingForPart(observed, aspect);
   if (!observed.plan.route.sameForAll) return setting;
@@ -92,7 +100,7 @@ function settingForPart(observed: ObservedUrl, aspect: Aspect): string {
   if (byHeader !== undefined) return byHeader;
   const [first, second] = observed.direct.map((visits) => stableValue(visits, aspect));
   const cookies = [...(observed.direct[0].at(-1)?.cookies.keys() ?? [])];
-  // The visitors differ in their headers too.
+  // The two visitors also send different headers, so a cookie is blamed only if no header explains the difference.
   const isByHeader = variationsOf(observed, aspect).some(({ response }) => aspect(response) === second);
   if (first !== second && cookies.length > 0 && !isByHeader) {
     return `It depends on a cookie (${cookies.join(", ")}): list that in bypassCookies or key.cookies ${onRoute(observed)}, or let the origin send ${privateHeaders(observed)}`;
@@ -137,7 +145,7 @@ function typeDifference(observed: ObservedUrl): CheckResult | undefined {
   const aspect: Aspect = (response) => mediaTypeOf(response) || "none";
   const change = changeOf(observed, aspect);
   if (change === undefined) return undefined;
-  // A picture in another format still shows.
+  // For an image this is only a warning, because another format still displays.
   const severity = mediaTypeOf(change.response).startsWith("image/") ? warning : problem;
   return severity("site content type", `Content-Type ${change.text}`, adviceFor(observed, aspect));
 }
@@ -163,7 +171,10 @@ function corsDifference(observed: ObservedUrl): CheckResult | undefined {
 
 const bodyOf: Aspect = ({ body }) => body;
 
-/** Nothing is masked here: a token that stays with its visitor is not a nonce, and must not be shared. */
+/**
+ * Reports two visitors who get different bodies directly, but the same one through Meridian. Random words are not
+ * masked here: a token that is constant for one visitor must not be shared.
+ */
 function sharedContent(observed: ObservedUrl): CheckResult | undefined {
   const [first, second] = observed.direct.map((visits) => stableValue(visits, bodyOf));
   const [one, other] = observed.through.map((visits) => visits.at(-1)?.body);
@@ -172,12 +183,16 @@ function sharedContent(observed: ObservedUrl): CheckResult | undefined {
   return problem("site content", detail, settingFor(observed, bodyOf));
 }
 
-/** What each returning visitor's content is directly; undefined where it is too large or changes too much. */
+/**
+ * For each visitor, the words that stay constant in the origin's bodies after the first visit. Undefined if a body is
+ * too large or changes too much.
+ */
 export function contentPatterns(observed: ObservedUrl): (TextPattern | undefined)[] {
   const { direct, through } = observed;
   if ([...direct, ...through].flat().some(({ isWhole }) => !isWhole)) return [undefined, undefined];
   const samples = direct.map((visits) => visits.slice(1).map(({ body }) => wordsOf(body, hostsOfSite(observed))));
-  // A visitor has another session on each side, so with cookies only what both visitors get is expected.
+  // A visitor has different sessions directly and through Meridian. So if there are cookies, only words common to both
+  // visitors are expected.
   const hasSessions = direct.flat().some(({ cookies }) => cookies.size > 0);
   return samples.map((own) => patternOf(hasSessions ? samples.flat() : own));
 }
@@ -211,7 +226,7 @@ function cookieDifferences(observed: ObservedUrl): CheckResult[] {
         advice,
       );
     }
-    // Two visitors may get the same time of their visit by chance.
+    // Timestamps are ignored, because two visitors may get the same one by chance.
     const shared = sharedValues(through, name).filter((value) => !/^\d{10,13}$|\d(?::|%3A)\d\d(?::|%3A)\d/.test(value));
     if (shared.length === 0 || sharedValues(direct, name).length > 0) return [];
     const advice =

@@ -7,7 +7,7 @@ import { selectDirectives } from "../../../edge/http/targeted.ts";
 import { headersOf, variesBy } from "../../site/response.ts";
 import { type Aspect, type ObservedUrl, stableValue } from "./observation.ts";
 
-/** Where a setting belongs. */
+/** The words "on the route NAME", for advice about a setting. */
 export const onRoute = ({ plan }: ObservedUrl): string => `on the route ${plan.route.name}`;
 
 /** How to get a cached response for each value of a header. */
@@ -22,13 +22,16 @@ export function privateHeaders({ direct, plan }: ObservedUrl): string {
   return `Cache-Control: private${isOverridden ? " and Meridian-CDN-Cache-Control: private" : ""}`;
 }
 
-/** The probes whose header changes an aspect of the first visitor's response. */
+/** The origin's responses in which changing one request header has changed `aspect`, such as the status. */
 export function variationsOf({ direct, varied }: ObservedUrl, aspect: Aspect): ObservedUrl["varied"] {
   const usual = stableValue(direct[0], aspect);
   return usual === undefined ? [] : varied.filter(({ response }) => aspect(response) !== usual);
 }
 
-/** The remedy for an aspect that depends on an undeclared header; undefined if none was found. */
+/**
+ * Advises a setting for a request header that changes `aspect` but is not in `Vary` or the route's key or variants.
+ * Undefined if there is none.
+ */
 export function headerAdvice(observed: ObservedUrl, aspect: Aspect): string | undefined {
   const found = variationsOf(observed, aspect).find(({ header }) => !isDeclared(observed, header));
   if (found === undefined) return undefined;
@@ -38,7 +41,10 @@ export function headerAdvice(observed: ObservedUrl, aspect: Aspect): string | un
   return `Set key.device ${onRoute(observed)}, and let the origin read Meridian-Device; or set variantHeaders: ["User-Agent"]`;
 }
 
-/** The headers, in lower case, on which an aspect depends without being declared. Undefined if none was found. */
+/**
+ * The lower-case names of request headers that change `aspect` but are not in `Vary` or the route's key or variants.
+ * Undefined if there are none.
+ */
 export function neededHeaders(observed: ObservedUrl, aspect: Aspect): string[] | undefined {
   const names = variationsOf(observed, aspect)
     .filter(({ header }) => !isDeclared(observed, header))

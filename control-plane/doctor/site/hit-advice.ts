@@ -1,5 +1,6 @@
-// What the advisor learns from the doctor's visits. They show more than visitors' requests do: whether a body changes by
-// itself, and which header the origin needs. The origin's own responses are used, because a route may change headers.
+// Passes the doctor's visits to the advisor, which proposes settings for more hits. They show more than real traffic
+// does: whether a body changes by itself, and which header the origin needs. The origin's own responses are used,
+// because a route may change headers.
 
 import type { Advice } from "../../../config/runtime/explain/advice.ts";
 import type { Route } from "../../../config/schema/schema.ts";
@@ -15,11 +16,11 @@ export interface KnownSite extends Pick<ProbedSite, "traffic"> {
   readonly routes: readonly Route[];
   /** The time of the CDN's latest purge, if it remembers one. */
   readonly lastPurgeAt?: string | undefined;
-  /** Visitors' cookies with which pages have differed. */
+  /** The cookies of real visitors that have made the origin send a different page. */
   readonly differingCookies?: readonly { readonly route: string; readonly name: string }[] | undefined;
 }
 
-/** The advice on what returning guests have missed. */
+/** Advice on how to turn the misses of the doctor's repeat visits into hits. */
 export const hitAdvice = (urls: readonly ObservedUrl[], site: KnownSite): Advice[] =>
   adviseOnProbes(
     urls.flatMap((observed) => probesOf(observed, site)),
@@ -45,7 +46,7 @@ function probesOf(observed: ObservedUrl, { differingCookies = [] }: KnownSite): 
     const [first = last, ...later] = direct[guest].length > 0 ? direct[guest] : through[guest];
     return [{ ...probe(first, "new"), isFirstVisit: true }, probe(later.at(-1) ?? first, cause)];
   });
-  // The guests have no unknown cookie unless the site sets one, but visitors do.
+  // Real visitors send cookies that the doctor's guests lack, so a probe with those cookies is added.
   const cookies = differingCookies.filter(({ route }) => route === plan.route.name).map(({ name }) => `${name}=1`);
   const latest = direct[0].at(-1);
   if (!isUnsteady || cookies.length === 0 || latest === undefined) return ofGuests;

@@ -1,4 +1,4 @@
-// Finds responses that stay in the cache for hours although their URLs can change. No comparison shows this problem
+// Finds responses that stay in the cache for hours although their content can change. No comparison shows this problem
 // before it happens: an edit, a deletion or a page that becomes private goes unseen until somebody purges.
 
 import { configSchema } from "../../../config/schema/schema.ts";
@@ -24,14 +24,14 @@ function givenSeconds({ url, plan, direct }: ObservedUrl): number {
   return Math.min(freshFor / 1000, RETENTION_SECONDS);
 }
 
-/** For how many seconds Meridian serves a response that would stay old for long; otherwise 0. */
+/** A cached response's lifetime in seconds, if it is long enough to warn of; otherwise 0. */
 function lifetimeOf(observed: ObservedUrl): number {
   const { url, plan, through } = observed;
   const last = through[0].at(-1);
   if (last === undefined) return 0;
   const left = /;hit\b.*?;ttl=(\d+)/.exec(cacheStatusOf(last).join())?.[1];
   if (left === undefined) return 0;
-  // Both numbers are rounded down.
+  // A second is added, because `ttl` and `Age` are both rounded down.
   const shown = Number(left) + (Number(last.headers.age) || 0) + 1;
   // With resetAge, a hit shows only the rest of its TTL.
   const seconds = plan.route.resetAge ? Math.max(shown, givenSeconds(observed)) : shown;

@@ -1,7 +1,7 @@
-// Checks what a logged-in user, the first visitor, and a guest got. The origin's own responses show which words belong
-// to one of the two. Through Meridian, the user must get the user's words, and the guest must not. A result never
-// quotes a response, because that may be private. A cookie that changes no page proves nothing, and is reported as
-// such.
+// Compares the responses of a logged-in user (visitor 0) and a guest (visitor 1). The origin's own responses show which
+// words belong to one of the two. Through Meridian, the user must get the user's words, and the guest must not. A
+// result never quotes a response, because that may be private. A cookie that changes no page proves nothing, and is
+// reported as such.
 
 import { anyOf } from "../../../edge/route/match-route.ts";
 import { mediaTypeOf, pathAndQuery, type SeenResponse } from "../../site/response.ts";
@@ -14,7 +14,7 @@ import { hostsOfSite, type ObservedUrl } from "./observation.ts";
 
 export type LoginInfo =
   | { readonly kind: "not-compared"; readonly reason: string; readonly advice: string }
-  /** `names`: those of the given cookies. */
+  /** `names` lists the user's cookies. */
   | { readonly kind: "observed"; readonly names: readonly string[]; readonly urls: readonly ObservedUrl[] };
 
 const CHECK = "site login";
@@ -24,7 +24,9 @@ const ANOTHER_PAGE = "Copy the cookie again from a logged-in browser, or name a 
 export const isLoginCompared = (info: LoginInfo): boolean =>
   info.kind === "observed" && info.urls.some((observed) => isComparable(observed) && isPersonal(observed));
 
-/** The problems and the gaps; if there are none, a summary. */
+/**
+ * Reports logins that Meridian mishandles, and URLs that could not be compared. If there are none, returns a summary.
+ */
 export function checkLogin(info: LoginInfo): CheckResult[] {
   const notCompared = (reason: string, advice: string): CheckResult =>
     warning(CHECK, `not compared as a logged-in user: ${reason}`, advice);

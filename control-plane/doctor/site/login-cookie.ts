@@ -17,7 +17,7 @@ export function loginCookiesIn(text: string): readonly string[] | undefined {
   return pairs.length > 0 && pairs.every((pair) => PAIR.test(pair)) ? pairs : undefined;
 }
 
-/** Shorter values, such as `1` or `en`, occur in any page. */
+/** Shorter cookie values, such as `1` or `en`, are not hidden, because they occur in any page. */
 const SECRET_LENGTH = 8;
 
 /** A response whose body and redirect do not contain the values of these pairs. */

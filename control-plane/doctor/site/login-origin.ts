@@ -1,6 +1,6 @@
 // Finds origins that would refuse logins and forms because of the name in `Origin`, without sending a form. Meridian
 // may replace the public name with the origin's own, which is wrong for an origin that is configured with the public
-// one. Invariant: the setting alone is never a finding, because it is right for an origin that knows no other name.
+// one. Invariant: that replacement alone is never reported, because it is right for an origin that knows no other name.
 
 import { isLoopback } from "../../../config/runtime/url/loopback.ts";
 import { presentedName } from "../../../config/schema/presented-name.ts";
@@ -32,7 +32,7 @@ export async function checkForms(urls: readonly ObservedUrl[], get: VisitPorts["
   return results;
 }
 
-/** The `Origin` with which the origin gets a form from this page. */
+/** The `Origin` header that the origin receives when a form on this page is submitted. */
 function sentOrigin({ url, plan }: ObservedUrl): string {
   const { scheme, host } = presentedName(plan.origin, plan.route, {
     scheme: url.protocol.slice(0, -1),
@@ -53,7 +53,10 @@ async function checkLibrary(page: ObservedUrl, fetchFromServer: FetchFromServer)
   return [problem(CHECK, detail, first + keepPublicName(page))];
 }
 
-/** `responses` come from the origin itself. With its own `Host`, it can know the site's name only from its settings. */
+/**
+ * Looks in the origin's direct responses for signs that it expects the public name in `Origin`. If it names the site
+ * although `Host` does not, that name comes from its settings.
+ */
 function checkResponses(page: ObservedUrl, responses: readonly SeenResponse[]): CheckResult[] {
   const [sent, { origin: site, host, hostname }] = [sentOrigin(page), page.url];
   if (sent === site || hostAtOrigin(page) === host) return [];
@@ -62,7 +65,7 @@ function checkResponses(page: ObservedUrl, responses: readonly SeenResponse[]): 
   if (responses.some((one) => /^Ghost\b/.test(generatorOf(one) ?? "") && namesSite(one.body)))
     return [problem(CHECK, `nobody can log in to Ghost: ${mismatch}`, keepPublicName(page))];
   const forms = responses.flatMap(postTargetsIn);
-  // Many templates have the public name in their links, whatever the program knows. None has a local run's address.
+  // Links count only in a local run: many templates hard-code the public name, but none a local address.
   const evidence = [
     ...(isLoopback(hostname) ? responses.map(htmlOf) : forms),
     ...responses.flatMap(({ headers }) => [headers.location ?? "", headers["access-control-allow-origin"] ?? ""]),

@@ -1,6 +1,7 @@
-// Why returning visitors miss the cache, as Meridian's `Cache-Status` says. The remedies are the advisor's
-// (hit-advice.ts), or else those that every site has (config/runtime/explain/causes.ts). A miss without a remedy is intended.
-// Meridian cannot tell why two bodies differ, and names what the visitor sent. Equal requests to the origin can.
+// Reports why returning visitors miss the cache, according to `Cache-Status`. The remedies come from the advisor
+// (hit-advice.ts), or else are the general ones (config/runtime/explain/causes.ts). A miss without a remedy is
+// intended. When two bodies differ, Meridian blames what the visitor sent. The doctor repeats a request to see whether
+// the body changes by itself.
 
 import { type Advice, adviceBody, adviceHeading } from "../../../config/runtime/explain/advice.ts";
 import { explainCause, generalRemedyOf, isAdvised } from "../../../config/runtime/explain/causes.ts";
@@ -35,7 +36,7 @@ function lastCauses({ through }: ObservedUrl): string[] {
     // Errors are reported as such, and the edge's own responses are not misses.
     if (last === undefined || last.status >= 400 || last.headers["cache-status"] === undefined) return [];
     const cause = missCauseOf(last);
-    // A fill may end when its only client stops reading.
+    // A partly read body is ignored, because its fill may have been cancelled when the doctor stopped reading.
     return cause === undefined || (!last.isWhole && (cause === "new" || cause === "partial")) ? [] : [cause];
   });
   return [...new Set(causes)];
@@ -65,7 +66,10 @@ export function changesByItself({ direct }: ObservedUrl): boolean {
   });
 }
 
-/** Whether a changing body is all that the visits show for this cause: no header or setting gives another reason. */
+/**
+ * Whether a miss with this cause is explained only by a body that changes between equal requests, and not by a header
+ * or a setting.
+ */
 function isDueToChanges(cause: string, observed: ObservedUrl): boolean {
   if (!changesByItself(observed)) return false;
   const direct = observed.direct.flat();
@@ -101,7 +105,7 @@ export const isAboutChanges = (cause: string, observed: ObservedUrl): boolean =>
 const CHANGES = "the body changes by itself between equal requests, as with a nonce or a timing";
 const STEADY = "Let the origin send the same body each time";
 
-/** A cause's general advice for the reader of the doctor's report, who has just run that command. */
+/** Rewords general advice so that it does not tell the reader of the doctor's report to run `doctor`. */
 export const withoutDoctor = (advice: string): string =>
   advice
     .replace(/npx meridian doctor asks every origin/, "npx meridian tail --status 5xx shows how its requests fail")
@@ -111,7 +115,7 @@ export const withoutDoctor = (advice: string): string =>
 export const adviceResult = (advice: Advice): CheckResult =>
   warning("site cache", adviceHeading(advice), adviceBody(advice).join("\n"));
 
-/** A result for each cause for which a guest's last request missed, unless it is among the causes of `advice`. */
+/** A result for each reason why a guest's last request missed, unless `advice` already covers that reason. */
 export function missesOf(observed: ObservedUrl, advice: readonly Advice[]): CheckResult[] {
   const { route } = observed.plan;
   const hasAdvice = (cause: string): boolean =>
@@ -141,6 +145,6 @@ export function missesOf(observed: ObservedUrl, advice: readonly Advice[]): Chec
   return isUnnoticed && isCached && !hasAdvice("cookie") ? [note] : results;
 }
 
-/** What a fill has to agree in. */
+/** A response's status, media type and redirect target, in which a fill must match a visitor's own response. */
 export const outlineOf: Aspect = (response) =>
   `${response.status} ${mediaTypeOf(response)} ${response.headers.location?.replace(/\?.*/, "")}`;

@@ -3,7 +3,10 @@
 
 import type { UrlPlan } from "./observation.ts";
 
-/** Other headers, such as `X-Auth-Host`, may hold a part of the site's URLs, which the checks of links must see. */
+/**
+ * Matches the names of headers with credentials. Names such as `X-Auth-Host` are excluded: their values may be part of
+ * URLs, which the link checks must see.
+ */
 const CREDENTIAL = /(?:auth|cookie|key|passw|secret|signature|token)(?!.*-(?:domain|host|realm)$)/i;
 
 /** The credentials of a URL's origin as `name=value` pairs, without a scheme such as `Bearer`. */

@@ -1,12 +1,15 @@
-// Reports images that `doctor` has got as originals on a route with `images`, by the reason in `Cache-Status`.
-// It needs no earlier traffic, and also sees the reasons that only an edge knows. Harmless reasons are not reported.
+// Reports images that were not resized although their route has `images`, with the reason from `Cache-Status`. It needs
+// no earlier traffic, and also sees the reasons that only an edge knows. Harmless reasons are not reported.
 
 import { IMAGE_REASONS, isImageError } from "../../../config/runtime/explain/image-reasons.ts";
 import { originalsAdvice } from "../../api/observe/findings.ts";
 import { type CheckResult, warning } from "../check-result.ts";
 import type { ObservedUrl } from "./observation.ts";
 
-/** Only a guest's last response counts, because a first one may precede the size. */
+/**
+ * Warns if an image was not resized. Only the last response counts, because the first may arrive before the resized
+ * image exists.
+ */
 export function originalImages({ through }: ObservedUrl): CheckResult[] {
   const last = through[0].at(-1);
   const reason = /meridian-image;\s*detail=([\w-]+)/.exec(last?.headers["cache-status"] ?? "")?.[1] ?? "";

@@ -42,10 +42,11 @@ function outageOf(observed: ObservedUrl): CheckResult[] {
   }
   if (seconds > 0) return hasHits(observed) ? [ok(CHECK, `served in an outage for ${seconds} s after the TTL`)] : [];
   const freshFor = decision.kind === "store" && !decision.freshness.alwaysRevalidate ? decision.freshness.freshFor : 0;
-  // Such a page is fresh for as long as it is stored.
+  // A page that is fresh for as long as it is stored never needs to be served stale.
   if (freshFor >= toMillis(policy.maxRetentionSeconds)) return [];
   if (freshFor > 0) return [withoutWindow(directives, policy, route.name)];
-  // Only a hook can have given it a TTL, so the origin's headers decide nothing.
+  // The page gets hits without a TTL in its headers, so own code has set one, and the headers say nothing about an
+  // outage.
   if (hasHits(observed)) return [];
   if (directives.noCache)
     return [failure("at once", "the origin sends no-cache", "If guests may share the page, send a max-age instead")];
@@ -58,14 +59,17 @@ function outageOf(observed: ObservedUrl): CheckResult[] {
   return [failure("at once", "the page has no TTL", advice)];
 }
 
-/** Other checks report the cookies that keep a page out of the cache. */
+/** Whether and for how long the cache would store a page. `Set-Cookie` is ignored, because other checks report it. */
 function decisionOn(url: URL, page: SeenResponse, policy: Policy): StoreDecision {
   const [headers, at] = [headersOf({ ...page, setCookies: [] }), sentAt(page)];
   const request = { method: "GET", url: url.href, headers: HeadersList.from([]) };
   return decideStore(request, { status: page.status, headers, bornAt: at, receivedAt: at }, policy);
 }
 
-/** A page that is served while it is refreshed also outlasts a refresh that fails. */
+/**
+ * How long a page may be served stale in an outage. `stale-while-revalidate` counts too, because it outlasts a failed
+ * refresh.
+ */
 const staleSeconds = (decision: StoreDecision): number =>
   decision.kind === "store"
     ? Math.max(decision.freshness.staleIfErrorFor, decision.freshness.staleWhileRevalidateFor) / 1000
@@ -79,7 +83,7 @@ function whyForbidden({ mustRevalidate, proxyRevalidate }: Directives): string {
   return `the origin sends ${proxyRevalidate ? "proxy-revalidate" : "s-maxage"}`;
 }
 
-/** For a page with a TTL, which even `forceStaleIfError` would not keep. */
+/** The warning for a page that has a TTL but is never served stale, even with `forceStaleIfError`. */
 function withoutWindow({ staleIfError }: Directives, { maxStaleSeconds }: Policy, route: string): CheckResult {
   const setting = maxStaleSeconds === 0 ? "maxStaleSeconds" : "staleIfErrorSeconds";
   const reason = staleIfError === 0 ? "the origin sends stale-if-error=0" : `the route ${route} has ttl.${setting}: 0`;

@@ -1,5 +1,6 @@
-// Reports the quirks of the origins that the guests have reached (site/quirks.ts), unless a route makes them harmless.
-// The requests go only to the origins: a request for Markdown through Meridian could cost real visitors their hits.
+// Reports origins' quirks, such as missing compression or a needless `Vary` (site/quirks.ts), unless a route makes them
+// harmless. The requests go only to the origins: a request for Markdown through Meridian could cost real visitors their
+// hits.
 
 import type { Route } from "../../../config/schema/schema.ts";
 import { findQuirks, QUIRKS, QUIRKS_MILLIS, type QuirkSample, type Repeat } from "../../site/quirks.ts";

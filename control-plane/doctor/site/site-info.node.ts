@@ -71,7 +71,7 @@ export async function siteInfo(sources: SiteSources): Promise<SiteInfo> {
   const page = sources.page ?? firstPathOf(settings.routes.at(-1)?.origin ?? "", settings);
   const start = URL.parse(page, door === undefined ? deployedSite(sources) : localSite(door, settings));
   if (start === null) return notCompared("the site's address is unknown");
-  // Findings quote the URL, and its credentials are never sent.
+  // Credentials are removed, because findings quote the URL and requests never send them.
   start.username = "";
   start.password = "";
   // A local run has no TLS.
@@ -132,7 +132,9 @@ function admittedCountry(plan: UrlPlan | undefined): string | undefined {
   return rules.flatMap(({ allow }) => allow?.countries ?? []).find((code) => code !== "XX" && isAdmitted(code));
 }
 
-/** Requests the pages again as a logged-in user. `isKnown` says whether an origin is named on this machine too. */
+/**
+ * Requests the pages again as a logged-in user. `isKnown` says whether an origin is also in the local configuration.
+ */
 async function loginInfo(
   cookies: readonly string[],
   ofGuests: readonly [ObservedUrl, ...ObservedUrl[]],
@@ -209,7 +211,10 @@ function localSite(door: string, { routes }: RunningSettings): string {
   return host === undefined ? door : `http://${host}:${new URL(door).port}`;
 }
 
-/** A trial's site, or the first host in wrangler.toml besides the control API's if the file has that one too. */
+/**
+ * A deployment's public address: a trial's site, or else the first other host in a wrangler.toml that lists the control
+ * API's host.
+ */
 function deployedSite({ client, configuration, trial }: SiteSources): string | undefined {
   if (trial !== undefined) return siteOfTrial(trial, client.api);
   const routes = configuration.kind === "loaded" ? (configuration.settings.routes ?? []) : [];
@@ -279,7 +284,7 @@ function passwordFor(
   return { password: `Basic ${Buffer.from(`doctor:${value}`).toString("base64")}` };
 }
 
-/** The constants and the country that a route adds, and `X-Forwarded-Proto` for an origin that leaves TLS to the CDN. */
+/** The request headers that Meridian would add: the route's constant and country headers, and `X-Forwarded-Proto`. */
 function headersOfRoute({ actions }: Route, { protocol }: URL, country: string | undefined): UrlPlan["originHeaders"] {
   const added = Object.entries({ ...actions?.request?.add, ...actions?.request?.set });
   const constant = added.flatMap(([name, value]) => {

@@ -1,12 +1,13 @@
-// The headers that a URL's visitors send and its refused fills lack, for the doctor's own requests. The CDN keeps only
-// their names, so the values are guesses. That finds a header whose presence the origin requires, as against forgery.
+// Chooses extra headers for the doctor's requests: those that real visitors send for a URL whose fills the origin
+// refuses. The CDN keeps only their names, so the values are guesses. That finds a header that must merely be present,
+// as in CSRF protection.
 
 import type { Advice } from "../../../config/runtime/explain/advice.ts";
 
-/** Each costs the origin one more request. */
+/** The most headers to try. Each costs one more origin request. */
 const MAX_HEADERS = 7;
 
-/** The doctor's guests send these anyway, or they tell an origin nothing. */
+/** Headers that are not worth trying: the doctor sends them anyway, or they tell an origin nothing. */
 const OF_BROWSERS = /^(?:sec-.*|accept(?:-language)?|user-agent|origin|priority|dnt|upgrade-insecure-requests)$/;
 
 /** The headers for `url`, from the advice of a running CDN. */

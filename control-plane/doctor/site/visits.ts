@@ -22,7 +22,7 @@ import { hostAtOrigin, type ObservedUrl, type SeenVisit, type VariedResponse } f
 export interface VisitPorts {
   /** Where the CDN accepts connections for the site. */
   readonly cdn: string;
-  /** Follows no redirect, and never rejects. */
+  /** Sends a request. Follows no redirect, and never rejects. */
   get(request: SiteRequest): Promise<SeenResponse | ConnectionError>;
   now(): EpochMillis;
 }
@@ -36,7 +36,7 @@ interface SiteVisitor {
   readonly index: 0 | 1;
   readonly language: string;
   readonly agent: string;
-  /** It requests files and data as a page of another site would. */
+  /** Whether the visitor requests files and data with CORS, as another site's page would. */
   readonly isCrossSite?: true;
   readonly jars: Readonly<Record<VisitSide, CookieJar>>;
 }
@@ -57,7 +57,7 @@ export const twoGuests = (): VisitorPair => [
 
 /** A user with these `name=value` pairs, and a guest who differs in nothing else. */
 export function userAndGuest(cookies: readonly string[], now: EpochMillis): VisitorPair {
-  // Both sides use one session, so a value that the origin replaces on one side is needed on the other.
+  // The user has one session directly and through Meridian, so both sides need any cookie that the origin replaces.
   const jar = new CookieJar();
   jar.receive(cookies, "/", now);
   return [
@@ -67,16 +67,19 @@ export function userAndGuest(cookies: readonly string[], now: EpochMillis): Visi
 }
 
 /**
- * In a round, each visitor makes one request. The first on each side brings the cookies, and the third through Meridian
- * should be a hit.
+ * Where each round of requests goes, with one request for each visitor. The first round of each kind collects cookies.
+ * The third through Meridian should be a hit.
  */
 const ROUNDS: readonly VisitSide[] = ["direct", "direct", "through", "through", "through"];
 /** Further rounds through Meridian while it still finds out whether the visitors' cookies matter. */
 const LEARNING_ROUNDS = 3;
-/** These show whether the origin's responses were equal only by chance. */
+/** Extra direct rounds, which show whether the origin's responses were equal only by chance. */
 const CONFIRMATION: readonly VisitSide[] = ["direct", "direct"];
 
-/** Changes of the first guest's request: to the second guest's value, or to that of a request whose response is shared. */
+/**
+ * The header changes that are tried one at a time: to the second guest's value, or to a fill's. Without a value, the
+ * header is removed.
+ */
 const VARIATIONS: readonly (readonly [header: string, value?: string])[] = [
   ["Accept-Language", PHONE.language],
   ["User-Agent", PHONE.agent],
@@ -88,8 +91,8 @@ const VARIATIONS: readonly (readonly [header: string, value?: string])[] = [
 ];
 
 /**
- * What two guests see. If Meridian differs or cannot share the response, further requests find out which header the
- * origin reads.
+ * Requests a URL as two guests. If Meridian's response differs or cannot be shared, further requests find out which
+ * header the origin reads.
  */
 export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, ports: VisitPorts): Promise<ObservedUrl> {
   const { observed, play } = visitsTo(step, guests, ports);
@@ -97,7 +100,7 @@ export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, por
   for (let round = 0; round < LEARNING_ROUNDS && isBeingCompared(observed); round++) await play(["through"]);
   // The origin is contacted again last, in case it has changed meanwhile.
   await play(["direct"]);
-  // Meridian would be compared with itself.
+  // The direct requests have reached Meridian, which would be compared with itself.
   if (observed.direct.flat().some(({ headers }) => "meridian-request-id" in headers)) {
     const notDirect = { reason: "the origin's name leads to Meridian from this machine" };
     return { ...observed, plan: { ...step.plan, notDirect }, direct: [[], []] };
@@ -120,7 +123,7 @@ export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, por
   return { ...observed, varied };
 }
 
-/** What the visitors of `userAndGuest` see. */
+/** Requests a URL as a logged-in user and as a guest. */
 export async function observeAsUser(step: PlannedUrl, visitors: VisitorPair, ports: VisitPorts): Promise<ObservedUrl> {
   const { observed, play } = visitsTo(step, visitors, ports);
   await play([...ROUNDS, "direct", ...CONFIRMATION]);

@@ -1,5 +1,5 @@
-// The crawls of a comparison: one as two guests, and one as a logged-in user beside a guest. No word tells for certain
-// whether a link acts, so a logged-in user follows only links that have given guests a page too.
+// The doctor's two crawls of a site: one as two guests, and one as a logged-in user beside a guest. Any link may
+// trigger an action, so the user follows only links that have also given guests a page.
 
 import { type Crawler, crawl, someOfEachKind } from "../../site/crawl.ts";
 import { isThrottled, pathAndQuery } from "../../site/response.ts";
@@ -7,9 +7,9 @@ import { isComparable } from "./differences.ts";
 import { hostsOfSite, type ObservedUrl, type UrlPlan } from "./observation.ts";
 import { observeAsGuests, observeAsUser, type PlannedUrl, twoGuests, userAndGuest, type VisitPorts } from "./visits.ts";
 
-/** URLs of one walk, with the targets of redirects. */
+/** The most URLs in one crawl, including redirect targets. */
 export const COMPARED_URLS = 12;
-/** Pages, files and feeds that are taken from the first page's links. */
+/** The most pages that are taken from the first page's links. */
 export const COMPARED_PAGES = 4;
 export const COMPARED_FILES = 4;
 const COMPARED_FEEDS = 1;
@@ -17,7 +17,7 @@ const COMPARED_FEEDS = 1;
 const COMPARISON_MILLIS = 60_000;
 
 export interface WalkPorts extends VisitPorts {
-  /** Undefined for a URL that is not to be requested, as when the CDN does not say how it serves it. */
+  /** How the CDN serves a URL. Undefined if the URL must be skipped, as when the CDN does not say. */
   plan(url: URL): Promise<UrlPlan | undefined>;
 }
 
@@ -33,7 +33,7 @@ export function walkAsGuests(start: URL, ports: WalkPorts): Promise<ObservedUrl[
   return walk(start, { observe: (step) => observeAsGuests(step, guests, ports), choose }, ports);
 }
 
-/** What the owner of these `name=value` pairs and a guest see, after the guests' walk from the same first page. */
+/** Crawls as a user with these `name=value` cookies and as a guest, among the URLs that `ofGuests` has visited. */
 export function walkAsUser(
   cookies: readonly string[],
   ofGuests: readonly [ObservedUrl, ...ObservedUrl[]],
