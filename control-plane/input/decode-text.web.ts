@@ -1,6 +1,5 @@
-// Turns the bytes of a file that a user brings into its text. However the file was saved, the result is that of a clean
-// one, or a refusal: **Decided: no encoding is guessed.** A wrong guess changes a URL or a protected path, and nothing
-// would show it.
+// Decodes a user's text file. Whatever its encoding and line ends, the result is the same text, or a refusal.
+// **Decided: no encoding is guessed.** A wrong guess changes a URL or a protected path, and nothing would show it.
 
 export type DecodedText =
   /** Without a byte order mark, and with a line feed for each line end. */

@@ -1,5 +1,5 @@
-// Finds the first error in a JSON text (RFC 8259), with its place. `JSON.parse` names none for many errors, and of two
-// members with one name it keeps the last without a word, which would drop a rule.
+// Finds the first error in a JSON text (RFC 8259), with its position. `JSON.parse` often gives no position, and
+// silently keeps only the last of duplicate keys, which would drop a rule.
 
 export interface JsonError {
   readonly line: number;
@@ -12,7 +12,7 @@ const BLANKS = /[ \t\n\r]*/y;
 const TEXT_PART = /[^"\\\x00-\x1f]+|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4}/y;
 const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
-/** Undefined if the text is JSON, and no object has a name twice. */
+/** The first syntax error or duplicate key; undefined if there is none. */
 export function jsonError(text: string): JsonError | undefined {
   const scanner = new Scanner(text);
   const detail = scanner.scan();
@@ -25,7 +25,7 @@ export function jsonError(text: string): JsonError | undefined {
 class Scanner {
   at = 0;
   readonly #text: string;
-  /** What is open, innermost last: an object with its names, or a list. */
+  /** The unclosed objects (with their keys so far) and arrays, innermost last. */
   readonly #open: (Set<string> | "list")[] = [];
 
   constructor(text: string) {
@@ -58,7 +58,7 @@ class Scanner {
     return this.#take(":") ? undefined : this.#expected('":"');
   }
 
-  /** Reads a value, or opens it. */
+  /** Reads a simple value, or the opening bracket of an object or array. */
   #value(): string | undefined {
     if (this.#take('"')) return this.#restOfText();
     if (this.#take("{")) {

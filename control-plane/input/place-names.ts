@@ -15,8 +15,8 @@ const OTHER_CITIES = `CA Montreal, CN Beijing, DE Frankfurt, DE Hamburg, DE Muni
   US Boston, US Dallas, US Miami, US San Francisco, US San Jose, US Seattle, US Washington, ZA Cape Town`;
 
 /**
- * The known cities that get another region than their country's point does: among all regions, among those of a first
- * configuration, or as the shield. The points of time zones' cities are from `zone.tab` of the tz database.
+ * Coordinates of the cities for which their country's coordinates would select another region or shield, with all
+ * regions or with those that `init` configures. Those of time zones' cities are from `zone.tab` of the tz database.
  */
 const CITY_POINTS = `Abidjan 5.3,-4; Adak 51.9,-176.7; Anadyr 64.8,177.5; Anchorage 61.2,-149.9; Aqtobe 50.3,57.2;
   Atyrau 47.1,51.9; Barnaul 53.4,83.8; Berlin 52.5,13.4; Beulah 47.3,-101.8; Boise 43.6,-116.2; Calcutta 22.5,88.4;
@@ -37,7 +37,7 @@ const CITY_POINTS = `Abidjan 5.3,-4; Adak 51.9,-176.7; Anadyr 64.8,177.5; Anchor
 
 type Entry = readonly [name: string, code: string];
 
-/** A name without what people write in several ways. Its spaces stay, because `CU BA` is two codes and not Cuba. */
+/** Normalizes a name's case, accents and punctuation. Spaces stay, because `CU BA` is two codes and not Cuba. */
 const plain = (name: string): string =>
   name
     .toLowerCase()
@@ -84,7 +84,7 @@ export function pointOfCity(text: string): string | undefined {
   return entries.find(([name = ""]) => plain(name) === plain(text))?.[1];
 }
 
-/** What to give instead of a city to get its region, as a clause; undefined if the text is no known city. */
+/** Advises the user to give coordinates or a country instead of a city. Undefined for an unknown city. */
 export function cityHint(text: string): string | undefined {
   const point = pointOfCity(text);
   return point === undefined ? countryHint(text) : `for this city, give its latitude,longitude: ${point}`;

@@ -59,8 +59,8 @@ export async function readTextFrom(
 export const readBytes = (path: string): Uint8Array => readFileSync(path);
 
 /**
- * The text of a file in which damage must not hide the rest: one that is only searched for an ASCII word, or whose
- * reader checks each part and reports damage itself. Throws the system's error.
+ * Reads a file without refusing invalid bytes, for callers that only search for an ASCII word, or report damage
+ * themselves. Throws the system's error.
  */
 export const readTextLeniently = (path: string): string => decodeLeniently(readFileSync(path));
 

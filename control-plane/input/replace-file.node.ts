@@ -19,7 +19,10 @@ import {
 } from "node:fs";
 import { dirname, isAbsolute, join, sep } from "node:path";
 
-/** After these errors, a plain write may still succeed. If it fails too, its error names the user's own path. */
+/**
+ * Errors of the atomic replacement after which a plain write may still succeed. If that fails too, its error names the
+ * user's path.
+ */
 const NOT_REPLACEABLE = ["EACCES", "EPERM", "EROFS", "EBUSY", "EXDEV", "ENOENT", "ENOTSUP", "EINVAL"];
 
 /** A name for an open descriptor, such as `/dev/stdout`. Its holder would not see a new file. */

@@ -4,7 +4,7 @@
 
 import { shellWord } from "./shell-word.ts";
 
-/** What shows the kind of the user's shell. */
+/** The parts of `process` that reveal the user's kind of shell. */
 type Host = Pick<NodeJS.Process, "platform" | "env">;
 
 /** Git Bash and MSYS2 run on Windows, and set MSYSTEM. */
