@@ -76,8 +76,8 @@ const ERRORS: ReadonlyMap<string, ConnectionError> = new Map([
 ]);
 
 /**
- * The description of a code (`CERT_HAS_EXPIRED`). An unknown code keeps the error's message, and may have sent
- * something.
+ * Describes an error code such as `CERT_HAS_EXPIRED`. For an unknown code it uses the error's message, and assumes that
+ * something may have been sent.
  */
 export function connectionError(code: string, detail: string): ConnectionError {
   // The client's own parser has no code for the responses of servers that speak another protocol.

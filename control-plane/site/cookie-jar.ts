@@ -1,10 +1,9 @@
-// One visitor's cookies for one site (RFC 6265 section 5.3), as far as a visit of a minute needs them: a cookie has a
-// name, a path and a value, and may be deleted. It ages only when the jar is told so. Domains are not enforced: `meridian doctor` reports a wrong one once,
-// and its consequences would only repeat that.
+// One visitor's cookies for one site (RFC 6265 section 5.3), simplified for a short visit. Cookies age only through
+// `age`. Domains are not enforced: `meridian doctor` reports a wrong one once, instead of all its consequences.
 
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
 
-/** Cookies of one visitor: browsers keep at least as many for a site (RFC 6265 section 6.1). */
+/** The most cookies in a jar. Browsers keep at least as many for a site (RFC 6265 section 6.1). */
 const COMPARED_COOKIES = 50;
 
 export interface ParsedCookie {

@@ -1,17 +1,17 @@
-// Chooses the URLs that `init`, `doctor` and `deploy` request: the first page, the targets of redirects, and some links.
-// Links and redirects contribute only their paths, so no other host is contacted. Invariant: once a page has marked a
-// URL as an action, no link to it is followed.
+// Chooses the URLs that `init`, `doctor` and `deploy` request: the first page, the targets of redirects, and some
+// links. Links and redirects contribute only their paths, so no other host is contacted. Invariant: once a URL looks
+// like an action, such as a logout, no link to it is followed.
 
 import { isFile, linksOfPage, namesAction, type PageLink } from "./page-links.ts";
 import { htmlOf, isThrottled, pathAndQuery, redirectTarget, type SeenResponse } from "./response.ts";
 
-/** A URL under the first page's scheme and host, and what a browser would request it for. */
+/** A URL to visit, and what a browser would request it as, such as a document or an image. */
 export type CrawlStep = Pick<PageLink, "url" | "destination">;
 
-/** A response and the hosts by which it may name its own site, or what to do without one. */
+/** A visit's response, with the hosts that count as this site; or an order to skip the URL or stop the crawl. */
 export type CrawlOutcome = { readonly response: SeenResponse; readonly hosts: readonly string[] } | "skip" | "stop";
 
-/** What differs between the commands. */
+/** A command's limits and callbacks for a crawl. */
 export interface Crawler {
   /** The most URLs to visit, with the targets of redirects. */
   readonly maxUrls: number;

@@ -28,13 +28,12 @@ const DECODERS: ReadonlyMap<string, () => Transform> = new Map<string, () => Tra
   ["zstd", createZstdDecompress],
 ]);
 
-/** How one request differs from the usual. */
 export interface FetchOptions {
-  /** Ends it before `RESPONSE_MILLIS`. */
+  /** Aborts the request before the usual timeout. */
   readonly signal?: AbortSignal;
-  /** The part of the body that arrives within this time is enough. With 0, none is read. */
+  /** How long the body is read; the rest is ignored. With 0, none is read. */
   readonly bodyMillis?: number;
-  /** Only the bodies of these responses are read. */
+  /** Decides whether a response's body is read. */
   readonly readsBody?: (status: number, headers: SeenResponse["headers"]) => boolean;
   /** Longer headers are a failure. A `dispatcher` has its own limit. */
   readonly headerBytes?: number;
@@ -45,7 +44,10 @@ export interface FetchOptions {
 /** How a server that has only HTTP/2 refuses HTTP/1.1, before any request is sent (RFC 7301). */
 const NO_COMMON_PROTOCOL = "ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL";
 
-/** The response to a request, or why there is none within `RESPONSE_MILLIS`. HTTP/1.1 comes first, for its longer headers. */
+/**
+ * Fetches a response, or returns why there is none within `RESPONSE_MILLIS`. HTTP/1.1 is tried first, because it allows
+ * longer headers.
+ */
 export async function fetchResponse(
   request: SiteRequest,
   options: FetchOptions = {},
@@ -100,7 +102,7 @@ async function contentOf(
 ): Promise<Pick<SeenResponse, "body" | "isWhole">> {
   const type = headers["content-type"] ?? "text/plain";
   if (millis === 0 || isEventStream(type)) {
-    // A stream of events never ends. Leaving a body raises an error that means nothing.
+    // The body is discarded (an event stream would never end), and so is the error that this raises.
     body.on("error", () => undefined).destroy();
     return { body: "", isWhole: false };
   }
@@ -130,7 +132,7 @@ async function contentOf(
   const content = Buffer.concat(chunks, Math.min(length, COMPARED_BYTES));
   const isWhole = !isLate && length === content.length;
   if (/^text\/|json|xml|javascript/i.test(type)) return { body: content.toString(), isWhole };
-  // A longer digest would be masked as a random token.
+  // The digest is short, because the comparison would mask a longer one as a random token.
   return {
     body: `${content.length} bytes, digest ${createHash("sha256").update(content).digest("hex").slice(0, 8)}`,
     isWhole,

@@ -5,7 +5,7 @@ import { defaultTreeAdapter, parse, type DefaultTreeAdapterTypes as Tree } from 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { htmlOf, type SeenResponse } from "./response.ts";
 
-/** Elements of a page that are read, and how deeply they may nest: the parser's time grows with their product. */
+/** The most elements that are read of a page. The parser's time grows with their number times their depth. */
 const PAGE_ELEMENTS = 50_000;
 const PAGE_DEPTH = 512;
 /** How much of a link's or title's text is retained: enough for a label, and not the whole teaser of an article. */
@@ -17,7 +17,7 @@ export interface PageElement {
   readonly attributes: Readonly<Record<string, string | undefined>>;
   /** For `a` and `title`: the beginning of the text inside, with that of images. */
   label: string;
-  /** It stands in a `template`, so only a script can show it. */
+  /** Whether the element is inside a `template`, so that only a script can show it. */
   readonly isInert: boolean;
 }
 

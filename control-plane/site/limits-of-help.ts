@@ -1,5 +1,5 @@
-// The two cases in which no setting makes a site fast, which `init` and `doctor` name before anything else: the program
-// lets no two guests share a page, or no region is near its server.
+// Detects the two cases in which no setting makes a site fast: its application lets no two guests share a page, or no
+// region is near its server. `init` and `doctor` report them first.
 
 import { roundTrip } from "../../config/runtime/geo/distance.ts";
 import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
@@ -10,7 +10,7 @@ import { hasUnsharedName } from "../../edge/http/unshared-paths.ts";
 import { roleOf } from "../../edge/request/cookies.ts";
 import { headersOf, htmlOf, type SeenResponse } from "./response.ts";
 
-/** What a guest has got for a path, and the names of the cookies that the site has given that guest by then. */
+/** A guest's response for a path, and the names of the cookies that the guest has by then. */
 export interface GuestsPage {
   readonly path: string;
   readonly response: SeenResponse;
@@ -18,7 +18,7 @@ export interface GuestsPage {
   readonly route: Route;
 }
 
-/** What to do about a program that shares no pages. */
+/** The advice for an application whose pages guests cannot share. */
 export const RECIPE =
   "For a shop or another program that you cannot edit, follow docs/reference/own-code.md#cache-a-program-that-you-cannot-edit";
 
@@ -32,7 +32,7 @@ export function whyNoSharedPages(seen: readonly GuestsPage[]): string | undefine
 
 function whyUnshared({ response, cookies, route }: GuestsPage): string | undefined {
   const { directives } = selectDirectives(headersOf(response), targetsOf(route));
-  // A program that gives its pages a lifetime expects a cache, so its other cookies are compared.
+  // A site that gives its pages a lifetime expects a cache, so only its known session cookies count.
   const roles = directives.sMaxAge || directives.maxAge ? ["session"] : ["session", "unknown"];
   const sessions = cookies.filter((name) => !name.endsWith("=") && roles.includes(roleOf({ name, value: "1" }, route)));
   if (sessions.length > 0) return `the site gives every guest a cookie (${sessions.slice(0, 3).join(", ")})`;
@@ -40,10 +40,13 @@ function whyUnshared({ response, cookies, route }: GuestsPage): string | undefin
   return `the site marks its pages as ${directives.noStore ? "no-store" : "private"}`;
 }
 
-/** From this round trip on, the way to a region takes longer than a fast server saves by a hit. */
+/** A region is far from a server from this round-trip time on: the detour then outweighs what a hit saves. */
 const FAR_MILLIS = 40;
 
-/** The detour from a server at `place` to the nearest of `regions`, as a clause; undefined if the platform has one nearby. */
+/**
+ * Describes the delay that the nearest of `regions` adds for a server at `place`. Undefined if the platform has a
+ * region nearby.
+ */
 export function detourFrom(place: Coordinates, regions: readonly RegionId[]): string | undefined {
   const nearestOf = (ids: readonly RegionId[]): { readonly city: string; readonly trip: number } | undefined =>
     ids

@@ -3,10 +3,12 @@
 
 import { KiB } from "../../config/runtime/units.ts";
 
-/** What the cache accepts from an origin (`ORIGIN_HEADER_BYTES`). A check of an origin must not accept more. */
+/**
+ * The most header bytes that the cache accepts from an origin (`ORIGIN_HEADER_BYTES`). A check must not accept more.
+ */
 export const DIRECT_HEADER_BYTES = 96 * KiB;
 
-/** The same with the headers that Meridian adds. */
+/** The limit for responses through Meridian, which adds headers to the origin's. */
 export const DELIVERED_HEADER_BYTES = 160 * KiB;
 
 /** Options for undici's clients. Over HTTP/2 they refuse a header of 95 kB, or 200 short ones, under any limit. */

@@ -5,7 +5,7 @@ import { isImmutable } from "../../edge/http/immutable.ts";
 import { headersOf, mediaTypeOf, type SeenResponse } from "./response.ts";
 
 const HOUR_SECONDS = 3600;
-/** Sites choose up to an hour as a delay that they accept. */
+/** The shortest lifetime that counts as long. Up to an hour is a delay that sites accept on purpose. */
 const LONG_SECONDS = 2 * HOUR_SECONDS;
 
 /** A query with a number, or a word that looks like a hash: `?ver=6.4`, `app.3f2a9c1b.js`, `index-BxKqLmNo.js`. */

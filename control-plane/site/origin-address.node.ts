@@ -22,7 +22,6 @@ export const alsoAccepting =
   (name, certificate) =>
     checkServerIdentity(socketHost(hostname), certificate) && checkServerIdentity(name, certificate);
 
-/** The address of an origin. */
 export function originAddress(origin: Pick<Origin, "url" | "host">): OriginAddress {
   const url = new URL(origin.url);
   const host = socketHost(url.hostname);

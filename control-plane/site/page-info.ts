@@ -4,7 +4,6 @@
 import { elementsOf, type PageElement } from "./html.ts";
 import type { SeenResponse } from "./response.ts";
 
-/** The page's elements with this name. */
 export const elementsNamed = (page: SeenResponse, wanted: string): PageElement[] =>
   elementsOf(page).filter(({ name }) => name === wanted);
 
@@ -46,7 +45,7 @@ export const hasLogin = (page: SeenResponse): boolean =>
 export const saysNoIndex = ({ status, headers }: SeenResponse): boolean =>
   status === 200 && /\bnoindex\b|(?:^|,)\s*none\b/i.test(headers["x-robots-tag"] ?? "");
 
-/** What `init` and `doctor` say of such a first page. */
+/** The warning for a first page with `X-Robots-Tag: noindex`. */
 export const NO_INDEX = {
   finding: "the origin sends X-Robots-Tag: noindex, so search engines drop the site",
   advice: 'If that is meant only for the origin\'s own name, set actions: { response: { remove: ["X-Robots-Tag"] } }',

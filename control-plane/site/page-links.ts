@@ -25,7 +25,7 @@ const ACTION_WORDS = new RegExp(
 /** Parameters that only select a page. Any other may be a command or a one-time token. */
 const PAGE_PARAMETER = /^(?:p|page|paged|page_id|cat|category|tag|author|id|m|q|s|sort|lang|locale|utm_\w+)$/;
 
-/** Endings of the files of which pages consist. */
+/** The extensions of static files that pages load. */
 export const FILE_ENDINGS: readonly string[] =
   "css js mjs woff2 woff ttf otf svg ico png jpg jpeg gif webp avif mp4".split(" ");
 
@@ -37,7 +37,7 @@ function hasActionWord(text: string): boolean {
   return ACTION_WORDS.test(decoded.replace(/([a-z])([A-Z])/g, "$1-$2").toLowerCase());
 }
 
-/** Whether a URL has the word for an action. In a static file's name, such a word means nothing. */
+/** Whether a URL contains a word such as `logout` or `delete`. Static files' names do not count. */
 export const namesAction = ({ pathname, search }: URL, destination: Destination): boolean =>
   (destination === "document" || !isFile(pathname.toLowerCase())) && hasActionWord(pathname + search);
 

@@ -3,13 +3,12 @@
 
 import { resolved } from "./response.ts";
 
-/** A response's head. */
 interface Head {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | undefined>>;
 }
 
-/** The URL of an https page on plain HTTP; undefined for any other, and for one with a port of its own. */
+/** The http URL of an https page. Undefined for other schemes, and for a non-default port. */
 export const plainUrlOf = ({ protocol, port, hostname, pathname }: URL): string | undefined =>
   protocol === "https:" && port === "" ? `http://${hostname}${pathname}` : undefined;
 
@@ -25,6 +24,6 @@ export function whyNotRedirected(url: string, { status, headers }: Head): string
   return `${url} ${behaviour} instead of a redirect to https, so passwords and cookies can travel unencrypted`;
 }
 
-/** What to do about that, without a final full stop. */
+/** The advice for a site that does not redirect to https, without a final full stop. */
 export const REDIRECT_ADVICE =
   "Unless that is intended, let the server redirect, or give your routes actions: { redirect: { https: true } }";

@@ -12,7 +12,7 @@ import { wordsOf } from "./stable-text.ts";
 export const QUIRKS_MILLIS = 20_000;
 /** Each kind of quirk is looked for in at most so many responses. */
 const SAMPLES = 4;
-/** Compression saves little in a shorter text. */
+/** The shortest text that is tested for compression, which saves little below that. */
 const COMPRESSED_CHARACTERS = 1 * KiB;
 
 /** A response of the origin to a guest. */
@@ -68,7 +68,7 @@ export async function findQuirks<Sample extends QuirkSample>(
   );
   const varying = [...pages, ...files].filter((one) => variesBy(one).includes("user-agent")).slice(0, SAMPLES);
   const alike = await those(varying, (one) => suitsAllDevices(one, host, repeatUntilThrottled));
-  // One line of the server usually sets the header for all responses.
+  // `Vary` is reported only if no sample needs it, because one server setting usually adds it to all responses.
   return { markdown, uncompressed, needlessVary: alike.length === varying.length ? alike : [] };
 }
 
@@ -86,7 +86,7 @@ const longest = <Sample extends QuirkSample>(samples: readonly Sample[]): Sample
     .sort((left, right) => right.body.length - left.body.length)
     .slice(0, 1);
 
-/** Many sites have Markdown only for their manual or their articles. */
+/** The pages to test for Markdown: the first, and then manuals and articles, since many sites offer it only there. */
 function likelyMarkdown<Sample extends QuirkSample>(pages: readonly Sample[]): Sample[] {
   const texts = pages.filter(({ path }) => /\/(?:doc|guide|manual|reference|blog)/i.test(path));
   const ranked = new Set([...pages.slice(0, 1), ...texts, ...pages]);
@@ -102,7 +102,10 @@ async function offersMarkdown<Sample>(page: Sample, repeat: Repeat<Sample>): Pro
   return (isText || leadsToText) && isPage(await repeat(page, {}));
 }
 
-/** In this order, neither two servers that take turns nor a cache that warms up look like an effect of `Via`. */
+/**
+ * Whether each of four test requests has `Via`. With this order, neither alternating servers nor a warming cache looks
+ * like an effect of `Via`.
+ */
 const WITH_VIA: readonly boolean[] = [true, false, false, true];
 
 async function stopsCompressing<Sample>(sample: Sample, repeat: Repeat<Sample>): Promise<boolean> {

@@ -8,7 +8,7 @@ import { varyOf } from "../../edge/http/vary.ts";
 import { cookiesSetBy } from "../../edge/sharing/guest-cookies.ts";
 import type { ConnectionError } from "./connection-errors.ts";
 
-/** A GET by default. `server` is the scheme, host and port to connect to. */
+/** A request to a site, by default a GET. `server` is the scheme, host and port to connect to. */
 export interface SiteRequest {
   readonly method?: "GET" | "HEAD";
   readonly server: string;
@@ -22,7 +22,7 @@ export interface SeenResponse {
   /** By lower-case name. */
   readonly headers: Readonly<Record<string, string>>;
   readonly setCookies: readonly string[];
-  /** Without its content encoding: the text, or a digest of other content. */
+  /** The decoded body if it is text; otherwise its length and digest. */
   readonly body: string;
   /** False if only the beginning of the body was read. */
   readonly isWhole: boolean;
@@ -80,7 +80,6 @@ export const hostsIn = (text: string): string[] =>
 export const isThrottled = ({ status, headers }: SeenResponse): boolean =>
   status === 429 || (status === 503 && /http_request_denied/.test(headers["proxy-status"] ?? ""));
 
-/** Path and query. */
 export const pathAndQuery = ({ pathname, search }: URL): string => pathname + search;
 
 /** A path without its query. */

@@ -15,7 +15,7 @@ const VOLATILE = new RegExp(
   "gi",
 );
 
-/** Random tokens and timestamps. A hash in a file's name is not one: it identifies a release. */
+/** Whether a word is a random token or a timestamp. A hash in a file's name is not: it identifies a release. */
 const isToken = (word: string): boolean => !word.includes(".") && /\d{10}|\d[a-z]+\d|^[\da-f-]+$/i.test(word);
 
 /** The words of a text, with `hosts` removed from its URLs and volatile parts replaced by `*`. */
@@ -36,7 +36,7 @@ export function wordsOf(text: string, hosts: readonly string[]): string[] {
 /** The words that all samples have in each position, undefined where they differ. */
 export type TextPattern = readonly (string | undefined)[];
 
-/** Undefined if there are fewer than two samples, or if their lengths differ. */
+/** The words that all samples share. Undefined for fewer than two samples, or if their lengths differ. */
 export function patternOf([first, ...others]: readonly (readonly string[])[]): TextPattern | undefined {
   if (first === undefined || others.length === 0 || others.some(({ length }) => length !== first.length))
     return undefined;

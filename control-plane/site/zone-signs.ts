@@ -1,4 +1,4 @@
-// What shows that Cloudflare has made or changed a response on its way from the server. `init` and `doctor` must not
+// Detects signs that Cloudflare has made or changed a response on its way from the server. `init` and `doctor` must not
 // take that for the server's own behaviour. They say what the zone's owner can do, and change no setting of the zone.
 // The sources are Cloudflare's documents "Edge and Browser Cache TTL" and "Email Address Obfuscation".
 
@@ -39,7 +39,6 @@ export function withoutZoneCache(response: Head): Head["headers"] {
   return remaining.length === 0 ? others : { ...others, "cache-control": remaining.join(",").trim() };
 }
 
-/** The signs in a response. */
 export const zoneSignsOf = (response: SeenResponse): ZoneSign[] => [
   ...(isChallenged(response) ? (["challenge"] as const) : []),
   ...(hasBrowserTtl(response) ? (["browser-ttl"] as const) : []),
