@@ -175,7 +175,7 @@ ${branches(commands, (command) => {
 }
 complete -F _meridian meridian`;
 
-/** \`name:description\` for zsh's _describe, which needs a backslash before a colon in a name. */
+/** The `name:description` words for zsh's _describe. A name must not contain a colon, which is not escaped. */
 const described = (names: readonly string[], description: string): string =>
   names.map((name) => quoted(`${name}:${description}`)).join(" ");
 
