@@ -5,7 +5,8 @@ import type { ObjectLimit } from "../runtime/platform/plan-limits.ts";
 
 /**
  * The header by which `meridian deploy` checks a new version. A request to the edge carries the version's id, and the
- * response a `DeploymentMatch`. A request to a shard carries the `deployment` whose rules the shard should adopt.
+ * response a `DeploymentMatch`. The edge passes its own `deployment` to the shards, and those that run it adopt the
+ * latest configuration.
  */
 export const DEPLOYMENT_HEADER = "meridian-deployment";
 

@@ -50,8 +50,8 @@ function obstaclesOf(origin: Origin, kind: OriginKind, ingress: Ingress): Record
         host: whyHostMisleads(origin, "a client certificate", ingress),
       };
     case "vpc-network":
-      // A fixed `host` may be another name of the same server. With "client", a client could choose any server in the
-      // private network.
+      // A VPC network connects to the name in `Host`. A fixed name may be right, but "client" would let clients choose
+      // any private server.
       return origin.host === "client" ? { host: whyHostMisleads(origin, "a VPC network", ingress) } : {};
     case "vpc-service":
     case "worker":
@@ -61,8 +61,8 @@ function obstaclesOf(origin: Origin, kind: OriginKind, ingress: Ingress): Record
 }
 
 /**
- * Why the origin cannot use a client certificate: its host is among the names that Cloudflare proxies, and those return
- * 520 (Cloudflare's documents, "mTLS"). Undefined otherwise.
+ * Why the origin cannot use a client certificate, if its host is in `proxied`: Cloudflare then returns 520 (its
+ * documents, "mTLS").
  */
 export function whyNoCertificate({ url }: Origin, proxied: readonly string[]): Obstacle | undefined {
   if (!proxied.includes(new URL(url).hostname)) return undefined;
