@@ -21,7 +21,8 @@ export default defineConfig({
       origin: "shop",
       ttl,
       key: { headers: ["Cache-Id", "Store", "Currency", "Has-Bearer"] },
-      // The shop needs the token to find the group. All who know that group's Cache-Id share its `public` responses.
+      // The shop needs `Authorization` to find the customer's group. All who send that group's Cache-Id share its
+      // `public` responses.
       storePersonal: "explicit",
       // The shop purges what it changes. By default, each mutation would invalidate all queries.
       invalidation: "never",
