@@ -45,8 +45,8 @@ export class CallDepth {
   }
 
   /**
-   * Records the depth of an incoming request or alarm. If it is shallow enough, delayed calls are sent synchronously,
-   * so that the platform attributes them to it even if it tracks real causes.
+   * Records the depth of an incoming request or alarm. If that is low enough, delayed calls are sent before this
+   * returns. So they count as caused by that request, even on a platform that tracks real causes.
    */
   arrived(depth: number): void {
     this.#depth = depth;
@@ -54,12 +54,12 @@ export class CallDepth {
   }
 
   /**
-   * Sends a call, at once or within `LIMITS.deepCallMillis`. If the platform refuses it as too deep, it has reached
-   * nobody, so it is retried once, unless its body is a stream. The retry waits for the alarm, since the next request's
-   * depth may be wrong too.
+   * Sends a call, at once or within `LIMITS.deepCallMillis`. The platform may still refuse it as too deep: earlier
+   * releases report no depth, and a deeper request may arrive while the call waits for the object's writes to become
+   * durable.
    *
-   * This object can underestimate the depth: earlier releases report none, and a deeper request may arrive while a call
-   * waits for the object's writes to become durable.
+   * A refused call has reached nobody, so it is retried once, unless its body is a stream. The retry waits for the
+   * alarm, since the next request may be miscounted too.
    */
   async send<Result>(call: NodeCall<Result>, body: "repeatable" | "stream"): Promise<Result> {
     try {

@@ -7,8 +7,8 @@
 // Meridian-Internal-Client: v1;<address>;<timestamp in ms>[;<scheme>];<base64url HMAC-SHA256>
 
 /**
- * The header in which the local front door asserts a client's address. It is removed from a request if it does not
- * verify.
+ * The header in which the local front door asserts a client's address. An edge ignores it unless its signature is
+ * valid.
  */
 export const CLIENT_HEADER = "meridian-internal-client";
 
@@ -33,8 +33,8 @@ export const schemeNamed = (name: unknown): ClientAssertion["scheme"] =>
   name === "http" || name === "https" ? name : undefined;
 
 /**
- * The text to sign with HMAC-SHA256. Both the text and the cluster key are taken as UTF-8. The prefix keeps signatures
- * for other purposes from being valid here.
+ * The text to sign with HMAC-SHA256. Both the text and the cluster key are taken as UTF-8, without decoding the key.
+ * The prefix keeps signatures for other purposes from being valid here.
  */
 export const signedText = (assertion: ClientAssertion): string =>
   ["meridian-client-v1", ...partsOf(assertion)].join("|");

@@ -83,8 +83,8 @@ export const deploymentName = (env: Environment): string =>
 const CALLS = Symbol("the calls of an object");
 
 /**
- * A Durable Object's own view of `env`. Calls to nodes that are looked up with it go through `calls`, which limits
- * their depth.
+ * Returns a Durable Object's own `env`. Nodes from `nodesOf` with that `env` send through `calls`, which limits the
+ * depth of calls.
  */
 export const withCalls = (env: Environment, calls: Pick<CallDepth, "send">): Environment =>
   Object.create(env, { [CALLS]: { value: calls } });

@@ -82,7 +82,9 @@ export interface ProbedCalls {
 export interface ProbedClock {
   /** The clock's reading in the late timer's callback. */
   readonly inTimerMillis: number;
-  /** The clock's reading in the event after the timer's callback, once a second overdue timer is cleared. */
+  /**
+   * The clock's reading in the event that follows the late timer's callback, after another overdue timer was cleared.
+   */
   readonly afterTimerMillis: number;
   /**
    * The time that has really passed: the clock's reading after a call to another object, minus the duration of a call.
@@ -102,8 +104,8 @@ export interface ProbeResults {
   /** When each response to `LIMITS.probeBurst` concurrent HEADs for the last URL arrived, in milliseconds. */
   readonly fetchMillis: number[] | ProbeError;
   /**
-   * Set if two incoming requests each sent half of the bursts behind `callsAtOnce` and `fetchMillis`. That tells a
-   * limit per request from one per object. Absent up to release 0.20.0.
+   * Set if the bursts for `callsAtOnce` and `fetchMillis` were each split between two requests, to tell a limit per
+   * request from one per object. Absent up to release 0.20.0.
    */
   readonly splitsBursts?: true;
   /** The result for each probed URL, in the order requested. */

@@ -36,9 +36,7 @@ export interface ReceiverProtocol {
   readonly partialSuccessOf?: (body: string) => PartialSuccess | undefined;
 }
 
-/**
- * Whether a status is one by which Cloudflare's network reports a failed connection, where workerd alone would throw.
- */
+/** Whether a status is Cloudflare's report of a failed connection. Without its network, `fetch` would throw instead. */
 const isFailedConnection = (status: number): boolean => status >= 520 && status <= 530;
 
 /** Posts a compressed text, and waits for at most `exportSendMillis`. Never rejects. */
