@@ -16,9 +16,9 @@ export function longLeaseOf({ edgeLeaseSeconds = 0 }: Leasing): Millis | undefin
 }
 
 /**
- * The length of long leases that hubs permit, and so must wait for; undefined if no route has one. It is the routes'
- * longest lease plus the clock skew that an isolate deducts from another's lease, capped at the maximum of
- * `edgeLeaseSeconds`.
+ * The longest lease that hubs permit, and so must wait for; undefined if no route has a long one. That is the routes'
+ * longest lease plus `dataCentreSkewMillis`, which an isolate deducts from another's lease. It never exceeds the
+ * maximum of `edgeLeaseSeconds`.
  */
 export function permittedLeaseOf(routes: readonly Leasing[]): Millis | undefined {
   const longest = Math.max(0, ...routes.map((route) => longLeaseOf(route) ?? 0));

@@ -6,7 +6,7 @@ import { withoutPort } from "../runtime/url/host-aliases.ts";
 import { READS_FORWARDED_HOST } from "./frameworks.ts";
 import type { Origin, Route } from "./schema.ts";
 
-/** A scheme without its colon, and a host with its port. */
+/** A site's name: its scheme without the colon, and its host with the port. */
 export interface SiteName {
   readonly scheme: string;
   readonly host: string;

@@ -36,7 +36,7 @@ export const isProtected = (route: Route): boolean =>
   route.mode === "bypass" || route.residency !== undefined || hasOwnGuard(route);
 
 /**
- * Whether `route` keeps every site-wide guard, such as `access` or `password`, that the second route has. Its own
+ * Whether `route` keeps every site-wide guard, such as `access` or `password`, that the other route has. Its own
  * password may still replace the site's, depending on the host (edge/route/route-password.ts).
  */
 export const hasSiteGuardsOf = (route: Route, { actionsFrom }: Route): boolean =>

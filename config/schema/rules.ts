@@ -67,8 +67,8 @@ export const secretNameInAnyCase = z
 export const headerName = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}$/, "a field name (RFC 9110 section 5.1)");
 
 /**
- * Country codes that are in common use but not in ISO 3166, each with a correction. The European Union writes EL, and
- * Cloudflare T1.
+ * Country codes that are in common use but not in ISO 3166, each with a correction. EL comes from the European Union,
+ * and T1 from Cloudflare.
  */
 const MISTAKEN_CODES: ReadonlyMap<string, string> = new Map([
   ["UK", 'the code of the United Kingdom is "GB"'],

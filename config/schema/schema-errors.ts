@@ -76,7 +76,7 @@ function describe(issue: Issue, path: Path, schema: z.ZodType, input: unknown): 
   }
 }
 
-/** Whether a union's branch expects the literal `false`, which switches an action off. */
+/** Whether a union's branch expects `false`, which switches an action off. No other value resembles `false`. */
 const isSwitch = ([issue]: readonly Issue[] = []): boolean =>
   issue?.code === "invalid_value" && issue.values.join() === "false";
 

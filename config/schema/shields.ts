@@ -92,7 +92,7 @@ export function shieldRegions(
   return orderIn(config)(origin).filter((region) => allowed === undefined || allowed.includes(region));
 }
 
-/** Caches the order of each origin's shields, which every fetch needs. */
+/** Caches the order of each origin's shields: every fetch needs it, and a configuration is immutable. */
 const orderIn = memoizedFor((config: Pick<Config, "regions">) =>
   memoizedFor((origin: Origin) => inOrder(origin, config)),
 );

@@ -72,7 +72,8 @@ const ownOnly = <Action>(_site: Action, own: Action): Action => own;
  * How each action is merged if both the site and a route have it. A route must not be able to weaken a guard that way.
  */
 const JOINS: { readonly [Name in keyof Required<Actions>]: (site: Both<Name>, own: Both<Name>) => Both<Name> } = {
-  // For these three, a request must pass both the site's and the route's, so the edge reads them through `layersOf`.
+  // A request must pass both the site's and the route's `access`, `rateLimit` and `waitingRoom`, so the edge reads both
+  // (`layersOf`).
   access: ownOnly,
   rateLimit: ownOnly,
   waitingRoom: ownOnly,

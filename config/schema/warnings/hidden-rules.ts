@@ -1,7 +1,6 @@
-// Finds routes with `when` that take requests from a later route, and lack its guard, bypass or redirect. Such a rule
-// holds for some clients and not for others, so a test with curl does not show the hole. A route can also be meant as
-// an
-// exception to a wider one. It then has an action of the same name, or switches that off, and gets no warning.
+// Finds routes with `when` that take requests from a later route, and lack its guard, bypass or redirect. The later
+// route's rule then holds only for some clients, so a test with curl does not show the hole. A route that is meant as
+// an exception to a wider one gets no warning, if it has an action of the same name or switches that off.
 //
 // For example, the route `german` matches every path for visitors in Germany. The later route `admin` guards /admin/*
 // with `jwt`. A German request for /admin/users takes the first route, and so needs no token.
@@ -53,8 +52,8 @@ export function checkHiddenRules({ routes }: Config, report: Report): void {
 
 function conditionWarning(route: Route, following: Routes, routes: Routes): string | undefined {
   const hidden = following.flatMap((later): Hidden[] => {
-    // Two routes' conditions may exclude each other, so such pairs are skipped. But a browser can meet a condition on
-    // `Accept` along with any other.
+    // Skip a later route with its own condition, since the two may exclude each other. The exception is a condition on
+    // `Accept`, which a browser can meet along with any other.
     const mayMeetBoth = later.match.when === undefined || (matchesByAccept(route) && !matchesByAccept(later));
     const rules = mayMeetBoth ? missingRules(route, later) : [];
     return rules.length > 0 && takesRequestsFrom(route, pathsOf(route), later, routes) ? [{ later, rules }] : [];
@@ -70,7 +69,7 @@ function conditionWarning(route: Route, following: Routes, routes: Routes): stri
 function endingsWarning(route: Route, following: Routes, routes: Routes): string | undefined {
   const endings = pathsOf(route).filter((path) => /^\*./.test(path));
   if (endings.length === 0 || isProtected(route)) return undefined;
-  // Searching backwards finds the last guarded route, so that one move also protects the earlier ones.
+  // Search backwards, to name the last guarded route. Moving `route` behind it also protects those before it.
   for (const later of following.toReversed()) {
     const hidden = { later, rules: guardsAvoided(route, later) };
     if (hidden.rules.length === 0 || isWithin(route, later) || !takesRequestsFrom(route, endings, later, routes))

@@ -87,8 +87,8 @@ const whyNoName = (name: string): string | undefined =>
     : undefined;
 
 /**
- * The warning for an entry in a list of names and prefixes that looks like a regular expression, if any.
- * `.AspNetCore.*` is a real prefix, but `utm_.*` and `SESS.*` are not.
+ * Returns a warning if a cookie's or parameter's name looks like a regular expression. `.AspNetCore.*` is a real
+ * prefix, but `utm_.*` and `SESS.*` are not.
  */
 function whyNoPrefix(name: string): string | undefined {
   const meant = name.split(/[|,&]/).map((one) =>
