@@ -153,8 +153,9 @@ export function unchangedRoutes(before: Config, next: Config): Record<string, Ve
 }
 
 /**
- * Whether an origin of the route's site has another address than before, and so perhaps other content. An origin that
- * is added or removed has not moved: a backup that is added in an emergency must not empty the cache.
+ * Whether one of the route's `backups` or `balance` origins has another address than before, and so perhaps other
+ * content. An origin that is added or removed has not moved: a backup that is added in an emergency must not empty the
+ * cache.
  */
 function hasMoved({ origin }: Route, before: Config, next: Config): boolean {
   const { backups = [], balance = {} } = next.origins[origin] ?? {};
