@@ -9,7 +9,7 @@ export async function sha256(text: string): Promise<string> {
 export const hex = (data: ArrayBuffer): string =>
   Array.from(new Uint8Array(data), (byte) => byte.toString(16).padStart(2, "0")).join("");
 
-/** RFC 4648 section 5, without padding. */
+/** Encodes bytes as base64url without padding (RFC 4648 section 5). */
 export const base64url = (data: ArrayBuffer | Uint8Array): string =>
   btoa(String.fromCharCode(...new Uint8Array(data)))
     .replaceAll("+", "-")

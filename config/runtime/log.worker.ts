@@ -7,8 +7,8 @@ import { type Bucket, takeFrom } from "./time/token-bucket.ts";
 import { epochMillis } from "./units.ts";
 
 /**
- * The most lines with the same message that an isolate may log in a burst. Logging every request would cost more than
- * serving it.
+ * The most lines with the same message that an isolate may log at once, before `LOG_LINES_PER_SECOND` applies. Logging
+ * every request would cost more than serving it.
  */
 export const LOG_BURST = 20;
 export const LOG_LINES_PER_SECOND = 1;

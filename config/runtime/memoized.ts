@@ -5,12 +5,13 @@
 import { ownCopy } from "./own-copy.ts";
 
 /**
- * The most texts that a memoized function caches. That is more names than a site's visitors send, and fits in 100 KB.
+ * The most texts that a memoized function caches: more names than a site's visitors send. At `MEMOIZED_CHARACTERS`
+ * each, they fit in 100 KB.
  */
 export const MEMOIZED_TEXTS = 512;
 export const MEMOIZED_CHARACTERS = 64;
 
-/** `derive`, called once for each text. All callers share its results, which must not be changed. */
+/** Wraps `derive` to cache its result for each short text. Callers share the results, and must not change them. */
 export function memoized<Result extends NonNullable<unknown>>(
   derive: (text: string) => Result,
 ): (text: string) => Result {
@@ -27,7 +28,9 @@ export function memoized<Result extends NonNullable<unknown>>(
   };
 }
 
-/** `derive`, called once for each object that never changes, such as a route. A result lives as long as its object. */
+/**
+ * Wraps `derive` to cache its result for each immutable object, such as a route. A result lives as long as its object.
+ */
 export function memoizedFor<Of extends object, Result extends NonNullable<unknown>>(
   derive: (of: Of) => Result,
 ): (of: Of) => Result {

@@ -24,7 +24,10 @@ export type ActiveVersions = Readonly<Partial<Record<RegionId, VersionId>>>;
 export const versionIn = (active: ActiveVersions | undefined, region: RegionId): VersionId =>
   active?.[region] ?? COMPILED;
 
-/** Under which version an edge handles a request, and the region whose version that is. It travels with the request. */
+/**
+ * The configuration version under which an edge handles a request, and the region that uses it. Both travel with the
+ * request.
+ */
 export interface HandledUnder {
   readonly region: RegionId;
   readonly version: VersionId;

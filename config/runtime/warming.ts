@@ -9,7 +9,7 @@ import type { Bytes, Millis } from "./units.ts";
 export type Chunks = AsyncIterable<Uint8Array>;
 
 export interface WarmQuery {
-  /** Absolute, as clients use it. */
+  /** The absolute URL, as clients use it. */
   readonly url: string;
   /** The region whose caches are warmed; without one, the region that would serve a client from `from`. */
   readonly region?: RegionId;
@@ -43,8 +43,8 @@ export interface WarmOrder {
 
 export type Warmed =
   /**
-   * The URL got a response. Without `content`, its body was read to the end. `stored` is absent if it depends on
-   * another request's fill.
+   * The URL got a response. Unless `content` is set, the body was read to its end. `stored` is absent if that depends
+   * on another request's fill.
    */
   | {
       readonly kind: "answered";
@@ -65,14 +65,14 @@ export type Warmed =
       readonly variesMore?: true;
       /** The absolute target, if the response is a redirect. */
       readonly redirect?: string;
-      /** The host names that the route's origin may use for itself. */
+      /** The hosts, with any port, that the route's origin may use for itself. */
       readonly originHosts?: readonly string[];
       readonly bytes: Bytes;
       readonly took: Millis;
       /** With `keep`: the body, which the caller must begin to read. */
       readonly content?: Chunks;
     }
-  /** The query is invalid, whichever client it imitates. */
+  /** The query is invalid; `parameter` names the member at fault. */
   | { readonly kind: "invalid"; readonly parameter: "url" | "from" | "after"; readonly detail: string }
   /** The request is valid, but there is nothing to warm. */
   | { readonly kind: "passed-over"; readonly reason: "residency" | "not-cached" }
