@@ -1,6 +1,6 @@
-// The types of advice on how to get more cache hits, and its text. The advisor (edge/advice/advisor.ts) makes the
-// advice, and `init`, `doctor`, `top`, `explain`, the dashboard and `meridian/test` show it. Its paths and names come
-// from clients and origins.
+// Advice on how to get more cache hits: its types, and its rendering as text. The advisor (edge/advice/advisor.ts)
+// makes it, and `init`, `doctor`, `top`, `explain`, the dashboard and `meridian/test` show it. Paths and names in it
+// come from clients and origins.
 
 import { someOf } from "../text/wording.ts";
 
@@ -30,8 +30,8 @@ export interface Advice {
    */
   readonly share: number;
   /**
-   * Set if the real gain may be lower than `share`: logged-in visitors may have counted as guests, or the owner has to
-   * confirm cookies.
+   * Set if the real gain may be lower than `share`, for example because logged-in visitors were counted as guests, or
+   * the owner has yet to confirm cookies.
    */
   readonly isUpperBound?: boolean | undefined;
   /**
@@ -65,12 +65,12 @@ export const withheldLine = ({ paths, pathCount, share, text }: WithheldAdvice):
 /** The most paths that a heading names. */
 export const HEADING_PATHS = 3;
 
-/** What a piece of advice is about, and what is wrong there. */
+/** The heading of a piece of advice: its paths, its route and the problem. */
 export function adviceHeading({ paths, pathCount, route, finding }: Advice): string {
   return `${someOf(paths.slice(0, HEADING_PATHS), pathCount)} (route ${route}): ${finding}`;
 }
 
-/** The gain and the risk, as sentences. */
+/** The gain and the risk of a piece of advice, as sentences. */
 export const gainAndRisk = (advice: Advice): readonly string[] => [
   gainOf(advice),
   ...(advice.price === undefined ? [] : [`Risk: ${advice.price}`]),

@@ -1,7 +1,8 @@
 // Why requests miss the cache, in words, and what to do about it. The names are those that edges count
-// (edge/observe/cause.ts): reasons for not storing a response, as `Cache-Status` has them, and reasons for a lookup without
-// a result. Settings are those of a route. `doctor`, `explain`, `prefetch`, `tail`, `top` and the dashboard
-// use these tables, and docs/reference/errors.md is generated from them. errors.ts has the causes that are errors.
+// (edge/observe/cause.ts): reasons for not storing a response, as `Cache-Status` has them, and reasons for a lookup
+// without a result. The advice names settings of a route. `doctor`, `explain`, `prefetch`, `tail`, `top` and the
+// dashboard use these tables, and docs/reference/errors.md is generated from them. errors.ts has the causes that are
+// errors.
 
 import type { LABEL_VALUES } from "../metrics/metric-catalogue.ts";
 import { EXEMPT_FROM_CHALLENGE, errorText } from "./errors.ts";

@@ -222,7 +222,7 @@ export const ACTION_ERRORS: ErrorTexts = {
   "token-keys-unavailable": [503, "the issuer's keys cannot be fetched", "Check the URL in actions.jwt.keys."],
 };
 
-/** Errors of overload. */
+/** Errors that Meridian sends when it is overloaded. */
 export const LOAD_ERRORS: ErrorTexts = {
   "region-overloaded": [503, "the region has more requests than it can process", MORE_SHARDS],
   "shield-overloaded": [503, "the shield has more requests than it can process", MORE_SHARDS],

@@ -48,7 +48,7 @@ export interface ExcludedRegion {
 
 /** A purge that matches a stored response. Only each hub's latest purge of a scope is listed. */
 export interface MatchingPurge {
-  /** The id of its receipt. */
+  /** The id of the purge's receipt. */
   readonly id: string;
   /** The purged scope, such as `tag product-7` or `everything`. A folded purge shows the wider scope. */
   readonly scope: string;
@@ -74,7 +74,7 @@ export interface StoredVariant {
   /** The body's size; absent if unknown. */
   readonly bytes?: number;
   readonly ageSeconds: number;
-  /** The freshness left. Negative: for how long it has been stale. */
+  /** The remaining freshness. If negative, how long the response has been stale. */
   readonly freshSeconds: number;
   readonly tags: readonly string[];
   /** Purges that match the response, the latest first. Only those that are not `known` affect it. */
@@ -92,7 +92,7 @@ export type NextOutcome = "hit" | "stale" | "confirmed" | "fetched" | "bypass" |
 /** What one region has stored for a URL now. */
 export interface LiveRegion {
   readonly region: RegionId;
-  /** `excluded`: the route's residency forbids it to store or serve the URL, so it was not queried. */
+  /** `excluded`: the route's residency forbids the region to store or serve the URL, so it was not queried. */
   readonly state: "alive" | "cut-off" | "silent" | "excluded";
   /** Whether the region serves no clients at the moment. */
   readonly drained: boolean;
@@ -110,7 +110,7 @@ export interface LiveRegion {
   };
 }
 
-/** Which cookies and headers change a URL's response, according to comparisons. A cookie's name has a `=`. */
+/** Which cookies and headers change a URL's response, according to comparisons. Cookies are listed as `name=`. */
 export interface LearnedTraits {
   /** Traits with which visitors get the shared response. */
   readonly harmless: readonly string[];
@@ -151,10 +151,8 @@ export interface ReplicaChoice {
 }
 
 export interface Explanation {
-  /** The normalized URL. */
   readonly url: string;
   readonly method: string;
-  /** Name of the route that matches. */
   readonly route: string;
   readonly mode: "cache" | "bypass";
   /** Why this request bypasses the cache although its route caches (causes.ts). */
@@ -202,7 +200,7 @@ export interface Explanation {
    * origin.
    */
   readonly shield?: { readonly region: RegionId; readonly index: number };
-  /** What the client's country decides for this URL; absent if nothing. */
+  /** The kinds of rule that depend on the client's country for this URL; absent if none does. */
   readonly byCountry?: readonly CountryRule[];
   /** The origin that is tried first. */
   readonly origin: { readonly name: string; readonly url: string };
@@ -232,7 +230,7 @@ export interface Explanation {
   readonly otherOrigins?: readonly { readonly name: string; readonly url: string }[];
   /** Request headers in the origin's `Vary` that are not forwarded to it; absent if there are none. */
   readonly varyWithheld?: readonly string[];
-  /** What each region has stored now, in the order of `REGION_IDS`. Only if that was requested. */
+  /** What each region has stored now, in the order of `REGION_IDS`. Only if the query sets `live`. */
   readonly live?: readonly LiveRegion[];
   /** The rules of the route that apply, as the configuration has them after defaults. */
   readonly rules: {
