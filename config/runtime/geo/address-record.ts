@@ -8,7 +8,7 @@ import type { Coordinates } from "./regions.ts";
 export interface AddressRecord {
   readonly country?: string;
   readonly point?: Coordinates;
-  /** Only City databases have the city and the members below it. Their names follow `request.cf`. */
+  /** Only City databases have the city, region, postal code and time zone. The members are named as in `request.cf`. */
   readonly city?: string;
   readonly region?: string;
   readonly regionCode?: string;

@@ -43,7 +43,7 @@ const points = (): NonNullable<typeof located> =>
 
 let read: ReadonlyMap<string, DataCentre> | undefined;
 
-/** The table, parsed on first use. */
+/** All data centres by their code, parsed on first use. */
 export function dataCentres(): ReadonlyMap<string, DataCentre> {
   read ??= new Map(
     TABLE.trim()

@@ -57,7 +57,7 @@ function parseIpv4(text: string): Octets | undefined {
   return octets?.every((octet) => octet < 256) ? (octets as unknown as Octets) : undefined;
 }
 
-/** Eight groups of sixteen bits. */
+/** Parses an IPv6 address into eight groups of sixteen bits. */
 function parseIpv6(text: string): readonly number[] | undefined {
   if (!/^[0-9a-f:.]{2,45}$/i.test(text)) return undefined;
   const halves = text.split("::");

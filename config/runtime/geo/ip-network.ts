@@ -71,7 +71,7 @@ class NetworkSet {
     return this.#contains([key, key]);
   }
 
-  /** Whether each network of `other` lies within one of these. */
+  /** Whether each network of `other` lies within a network of this set. */
   covers(other: NetworkSet): boolean {
     return other.#ranges.every((range) => this.#contains(range));
   }
@@ -107,8 +107,8 @@ function rangeOf(text: string): Range {
 }
 
 /**
- * The key of a client where clients are distinguished by address: an IPv4 address itself, or the /64 network of an IPv6
- * address, because a single subscriber controls at least a /64 (RFC 4291 section 2.5.1, RFC 6177).
+ * Identifies a client by its address. Returns an IPv4 address itself, or the /64 network of an IPv6 address, because a
+ * single subscriber controls at least a /64 (RFC 4291 section 2.5.1, RFC 6177).
  */
 export function clientNetwork(address: string): string {
   if (!address.includes(":")) return address;

@@ -8,7 +8,7 @@ import { geoEqualEarth, geoPath } from "d3-geo";
 import { feature } from "topojson-client";
 import type { Coordinates } from "./regions.ts";
 
-/** The land's outline in a box of the requested size, and the way from a place to a point in that box. */
+/** The land's outline in a box of the requested size, and the projection of places into that box. */
 export interface WorldOutline {
   /** The `d` of an SVG path: x to the right, y downward, in whole units. */
   readonly path: string;
