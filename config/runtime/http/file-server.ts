@@ -1,6 +1,6 @@
-// Whether a file server made a response, by what only such a server sends. `ETag` and `Last-Modified` are not enough,
-// because Rails and Django add both to pages that they render. The cache and `init` guess lifetimes by this evidence.
-// A server that shows none is taken for an application, which costs hits and never serves an outdated page.
+// Recognizes responses from a file server by their headers. `ETag` and `Last-Modified` are not enough, because Rails
+// and Django add both to pages that they render. The cache and `init` guess TTLs from this evidence. A server without
+// it counts as an application, which costs hits but never serves an outdated page.
 
 import { unmarked } from "./marked-tag.ts";
 import type { ReadableHeaders } from "./sign-of-cache.ts";
@@ -9,7 +9,7 @@ import type { ReadableHeaders } from "./sign-of-cache.ts";
 export function isFromFileServer(headers: ReadableHeaders): boolean {
   const modifiedAt = Date.parse(headers.get("last-modified") ?? "");
   if (Number.isNaN(modifiedAt)) return false;
-  // `Accept-Ranges` alone would miss compressed files, and those from a bucket's website endpoint.
+  // `Accept-Ranges` is not enough: servers omit it when they compress, and a bucket's website endpoint never sends it.
   return (
     headers.get("accept-ranges") === "bytes" ||
     hasTime(headers.get("etag") ?? "", modifiedAt) ||

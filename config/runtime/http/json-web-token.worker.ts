@@ -49,7 +49,10 @@ const ALGORITHMS = [
 ];
 
 export const TOKEN_LIMITS = {
-  /** A longer token is refused before any cryptography. One that lists 200 groups has about 10,000. */
+  /**
+   * The longest token; a longer one is refused before any cryptography. A token with 200 groups has about 10,000
+   * characters.
+   */
   characters: 32_768,
   /** How much the clocks of issuer and edge may differ. */
   clockSeconds: 10,
@@ -64,7 +67,7 @@ export const TOKEN_LIMITS = {
   /** How often a request checks whether another one has fetched the keys: they cannot notify each other. */
   keysPollMillis: 25,
   keysTimeoutMillis: 5_000,
-  /** A key set has a few keys of about a kilobyte. */
+  /** The largest key set. A real one has a few keys of about a kilobyte each. */
   keysBytes: 64 * 1024,
 } as const;
 
@@ -102,7 +105,7 @@ export class TokenChecker {
     const checked = await this.#verify(token, issuer, keys);
     if (checked !== "unknown-key") return checked;
     const renewed = await this.#keysAfter(onArrival, issuer.keys, known);
-    // The token may be valid, and a 401 would make the client log out.
+    // The token may be valid, so do not refuse it: a 401 would make the client log out.
     if (renewed === undefined) return { kind: "no-keys" };
     const again = renewed === keys ? checked : await this.#verify(token, issuer, renewed);
     return again === "unknown-key" ? { kind: "invalid", detail: "The token's key is none of the issuer's." } : again;

@@ -5,13 +5,13 @@
 /** Whether a method requests a purge, as `PURGE`, `PURGEKEYS`, `SOFTPURGE`, `BAN` and `URIBAN` do. */
 export const isPurgeMethod = (method: string): boolean => /^[A-Z-]{0,8}(?:PURGE|BAN)[A-Z-]{0,8}$/.test(method);
 
-/** The code of the refusal, and its cause in `top`. */
+/** The error code for a purge that was sent to the site's address, and its cause in `top`. */
 export const PURGE_NOT_HERE = "purge-not-here";
 
 export const RELAY_ADVICE =
   'Run npx meridian relay --listen 127.0.0.1:PORT beside the site, and let the site send its purges there. See "Sites that send PURGE" in docs/reference/migration.md.';
 
-/** The refusal's text for the client. */
+/** The text that the sender of a refused purge gets. */
 export const PURGE_REFUSAL = `Nothing was purged: the site's address takes no purges. Use the control API (POST /v1/purges), or the relay. ${RELAY_ADVICE}`;
 
 /**

@@ -1,6 +1,6 @@
-// Whether a cache gave a response instead of the origin behind it, by the headers in which caches report that. Such a
-// response may be older than the request for it. A miss is no sign, nor is `Age: 0`, which some origins send
-// themselves. A cache that reports nothing cannot be recognized.
+// Detects from a response's headers that a cache in front of the origin served it. Such a response may be older than
+// the request for it. A miss is no sign, nor is `Age: 0`, which some origins send themselves. A cache that reports
+// nothing cannot be recognized.
 
 /** The headers of a response, by lower-case name; several lines of one header joined by commas. */
 export interface ReadableHeaders {
@@ -8,8 +8,8 @@ export interface ReadableHeaders {
 }
 
 /**
- * Whether a value of `X-Cache` or a similar header reports a stored response: `HIT`, `Hit from cloudfront`, `MISS,
- * HIT`, `TCP_REFRESH_HIT`.
+ * Whether `X-Cache` or a similar header reports a stored response.
+ * Examples: `HIT`, `Hit from cloudfront`, `MISS, HIT`, `TCP_REFRESH_HIT`.
  */
 const saysStored = (value: string): boolean =>
   /(?:^|[^a-z]|refresh)(?:hit|stale|updating|revalidated)\b/i.test(value.replace(/ from [^,]*/gi, ""));

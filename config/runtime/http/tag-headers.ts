@@ -29,7 +29,7 @@ export function tagsIn(headers: ReadableHeaders): string[] {
   return [...tags];
 }
 
-/** Visible ASCII without commas, as in the control API. */
+/** Whether a text is a valid tag: visible ASCII without commas, as in the control API. */
 const isTag = (text: string): boolean => text.length <= LIMITS.tagCharacters && /^[\x21-\x2b\x2d-\x7e]+$/.test(text);
 
 /** The strings of a list. Other members, and lists that do not parse, are ignored (RFC 9875 section 2). */

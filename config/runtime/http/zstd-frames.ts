@@ -40,7 +40,7 @@ function headerBytesAfter(descriptor: number): number {
   return window + dictionaryId + contentSize;
 }
 
-/** Follows one body through its chunks. */
+/** Finds the ends of the frames in one zstd body, chunk by chunk. */
 export class ZstdFrames {
   #layout: Layout = layoutOfFrame();
   #field: { length: number; read: number; value: number } = { length: 0, read: 0, value: 0 };
