@@ -41,13 +41,13 @@ const TRACKED_SOURCES = 4_096;
 /** The limits on the popular URLs that wait for a push. All of them fit into one push to a meter. */
 const PENDING_POPULAR = { urls: 1_000, characters: 96 * KiB };
 /**
- * A push has room for this many characters of popular URLs for each series that it may carry. With twelve series, the
+ * The characters of popular URLs that a push may carry, per series of its limit. With a limit of twelve series, the
  * longest URL fits.
  */
 const POPULAR_CHARACTERS_PER_SERIES = 200;
 /**
- * A push has room for this many countries for each series that it may carry. An edge rarely sees 48 countries in a
- * second, and 48 add 3 KB to a header.
+ * The countries that a push may carry, per series of its limit. An edge's limit of twelve gives 48, which add 3 KB to a
+ * header. It rarely sees that many in a second.
  */
 const COUNTRIES_PER_SERIES = 4;
 
@@ -75,10 +75,7 @@ export interface MeterPush extends PushId {
   readonly v: 1;
   readonly region: RegionId;
   readonly deltas: Measurements;
-  /**
-   * Series that an older meter does not know. An older meter ignores this member, but would fire an alert if the series
-   * were in `deltas`.
-   */
+  /** Series that an older meter does not know. It ignores them here, whereas in `deltas` they would fire an alert. */
   readonly newerDeltas?: Pick<Measurements, "counters" | "gauges">;
   readonly tops?: Tops;
   readonly countries?: Countries;
@@ -147,7 +144,7 @@ export interface MeterSample {
   /** Of the requests for pages and for files, those that the hit ratio excludes. */
   readonly excludedPages?: number;
   readonly excludedFiles?: number;
-  /** Pages from the cache and from origins, and the sums of their times to first byte. */
+  /** The pages served from the cache (`stored`) and from origins (`fetched`), and their total times to first byte. */
   readonly storedPages?: number;
   readonly storedPageSeconds?: number;
   readonly fetchedPages?: number;
@@ -165,7 +162,7 @@ export interface PageWaits {
   readonly origin: string;
   /** The latest spans with pages, oldest first. */
   readonly recent: readonly { readonly at: EpochMillis; readonly times: Distribution }[];
-  /** A running mean, its weight, and when it was last updated. */
+  /** The running mean of the waits, its weight in pages, and when it was last updated. */
   readonly usual: { readonly meanMillis: number; readonly pages: number; readonly at: EpochMillis };
 }
 
@@ -345,12 +342,12 @@ export class Counters {
     return push;
   }
 
-  /** The recipient of the unacknowledged push; nobody else gets any counts until it has confirmed that. */
+  /** The recipient of the unacknowledged push. No other recipient gets counts until that push is acknowledged. */
   get recipient(): Recipient | undefined {
     return this.#unacknowledged?.to;
   }
 
-  /** Confirms that the recipient has counted the push of this number. One from another isolate is ignored. */
+  /** Records that the recipient has counted the push `sequence`. An acknowledgement for another isolate is ignored. */
   acknowledge(sequence: number, source = this.#source): void {
     if (source !== this.#source) return;
     if (this.#unacknowledged !== undefined && this.#unacknowledged.push.sequence <= sequence)

@@ -16,7 +16,7 @@ export interface CountryCounts {
   readonly excluded?: number;
 }
 
-/** By ISO 3166 code. */
+/** Counts by ISO 3166 country code. */
 export type Countries = Readonly<Record<string, CountryCounts>>;
 
 const UNKNOWN_COUNTRY = "XX";

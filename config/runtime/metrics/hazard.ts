@@ -4,8 +4,8 @@
 
 /**
  * The reasons why a TTL may be unsafe for a URL. `write`: a guest wrote to it (`create` up to release 0.15).
- * `member-write`: a logged-in visitor wrote to it. `editor`: the page sent a PUT, PATCH or DELETE. `denial`,
- * `redirect`: the URL turned a visitor away.
+ * `member-write`: a logged-in visitor wrote to it, or it has a personal name such as `/cart`. `editor`: the page sent a
+ * PUT, PATCH or DELETE. `denial`, `redirect`: the URL turned a visitor away.
  */
 export const HAZARD_KINDS = ["write", "create", "member-write", "editor", "denial", "redirect"] as const;
 

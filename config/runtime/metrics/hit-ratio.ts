@@ -20,7 +20,7 @@ export const excludedIn = ({ blocked = 0, redirected = 0 }: EndingCounts = {}): 
 export const isExcluded = (answered: { readonly by: string; readonly outcome: string } | undefined): boolean =>
   answered !== undefined && excludedIn({ [endingOf(answered.by, answered.outcome)]: 1 }) > 0;
 
-/** The member `excluded`, which is absent instead of 0. */
+/** An object with the count as `excluded`, for spreading; empty for 0. */
 export const excludedMember = (excluded = 0): { readonly excluded?: number } => (excluded > 0 ? { excluded } : {});
 
 /**
@@ -41,8 +41,8 @@ export const listedRatioOf = (row: Omit<HitCounts, "hits"> & { readonly hitRatio
   row.requests > (row.excluded ?? 0) ? row.hitRatio : null;
 
 /**
- * The main cause of the misses in a row of `GET /v1/top`. A cause of excluded requests counts only if all the row's
- * requests are excluded.
+ * The main cause of the misses in a row of `GET /v1/top`. Causes that the hit ratio excludes, such as redirects, count
+ * only if the row has no other requests.
  */
 export const listedCauseOf = <Cause extends { readonly excluded?: true | undefined }>(
   row: Omit<HitCounts, "hits"> & { readonly causes: readonly Cause[] },

@@ -1,8 +1,8 @@
 // The catalogue of all metrics: kind, labels and help. Names and units follow Prometheus's conventions (`_total` for
 // counters, base units). Invariant: the number of series is bounded, because no label's value comes from a client. A
-// *closed* label has fixed values (LABEL_VALUES), and the others take theirs from the configuration. Only `field` comes
-// from origins, with at most sixteen values per route and isolate. The label `region` is not listed: a region's meter
-// has only that region's series, and rendering adds the label.
+// *closed* label has fixed values (LABEL_VALUES). Origins choose the values of `field`, limited to sixteen names per
+// route and isolate, and the other labels take theirs from the configuration. The label `region` is not listed: a
+// region's meter has only that region's series, and rendering adds the label.
 
 /** Upper bounds of the time buckets in seconds; one more unbounded bucket follows. */
 export const TIME_BUCKETS = [
@@ -17,7 +17,7 @@ export const LABEL_VALUES = {
    * A client request's outcome. `hit`: stored and fresh; `partial`: part of a large object was stored, the rest was
    * fetched; `stale`: stored and no longer fresh; `revalidated`: stored and confirmed by the origin; `miss`: fetched
    * for this request; `collapsed`: shared another request's fill; `bypass`: forwarded by rule; `refused`: forbidden by
-   * the client's or the deployment's rules, or waiting by them; `error`: no response was possible.
+   * the client's or the deployment's rules, or made to wait by them; `error`: no response was possible.
    */
   outcome: ["hit", "partial", "stale", "revalidated", "miss", "collapsed", "bypass", "refused", "error"],
   /** What a request was for: an HTML page, a static file, or anything else, such as an API's data or a form. */
@@ -98,7 +98,10 @@ export const ANY_BREAKER = "any";
 /** The values of `meridian_origin_health`: a verdict's index is its value. */
 export const ORIGIN_HEALTH = ["up", "errors", "down"] as const;
 
-/** Labels whose values come from the configuration. */
+/**
+ * Labels without fixed values. `field` is a header's name from an origin's `Vary`; the others come from the
+ * configuration.
+ */
 export type OpenLabel = "route" | "origin" | "shard" | "field";
 export type ClosedLabel = keyof typeof LABEL_VALUES;
 export type Label = OpenLabel | ClosedLabel;
@@ -107,11 +110,12 @@ interface Metric {
   readonly kind: "counter" | "gauge" | "histogram";
   readonly labels: readonly Label[];
   readonly help: string;
-  /** Computed from hubs and meters when the metrics are read, not counted. */
+  /** Set for a metric that is not counted, but computed from hubs and meters when the metrics are read. */
   readonly atScrape?: true;
   /**
-   * Set for a metric of rare events, whose series are exposed as 0 before anything is counted. Otherwise Prometheus's
-   * `increase` would miss the first event. The metric may only have labels with fixed values, and `origin`.
+   * Set for a metric of rare events, whose series are exposed as 0 from the start. Prometheus's `increase` compares
+   * samples, so it would miss the first event of a series that begins at 1. Only labels with fixed values, and
+   * `origin`, are allowed.
    */
   readonly fromZero?: true;
 }

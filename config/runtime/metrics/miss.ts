@@ -7,7 +7,7 @@ import type { EpochMillis } from "../units.ts";
 /** The longest JSON of a `Miss`. The longest URL and two dozen cookies fit. */
 export const MISS_CHARACTERS = 1_536;
 
-/** Requests for one URL that were alike, and got the same caching headers. */
+/** The record of similar requests for one URL that missed the cache and got the same caching headers. */
 export interface Miss {
   /** The URL, with the query parameters that are in the cache key. A long value is replaced by its hash. */
   readonly url: string;
@@ -25,7 +25,10 @@ export interface Miss {
    * they may affect the response.
    */
   readonly withheld: readonly string[];
-  /** A hash of the request values that select a variant of the URL, such as those of the headers in `Vary`. */
+  /**
+   * A hash of the request values that select a variant of the URL: the headers in `Vary` and cookies in the key, for
+   * example.
+   */
   readonly variant: string;
   readonly status: number;
   /** The response's caching headers, by lower-case name. */

@@ -18,7 +18,7 @@ const JSON_CHARACTERS = 80;
 /** A full table shrinks to this share of its limits, so that it is rarely sorted. */
 const RETAINED_SHARE = 0.8;
 
-/** A URL, and its latest response. */
+/** A URL's request count, and details of its latest response. */
 export interface PopularUrl {
   /** The URL as a fill sends it to the origin. */
   readonly url: string;
@@ -69,10 +69,10 @@ const keyOf = ({ url, country = "", route = "", variant = "" }: PopularUrl): str
 const sizeOf = ({ url, route = "", variant = "", tags = "", type = "" }: PopularUrl): number =>
   url.length + route.length + variant.length + tags.length + type.length + JSON_CHARACTERS;
 
-/** Requests by URL. */
+/** A bounded table of the most requested URLs. */
 export class PopularUrls {
   readonly #limits: PopularLimits;
-  /** The least recently requested one first. */
+  /** The entries, the least recently requested first. */
   readonly #urls = new Map<string, PopularUrl>();
   #characters = 0;
 
@@ -85,7 +85,7 @@ export class PopularUrls {
     return this.#urls.size === 0;
   }
 
-  /** In the order in which they were last requested. */
+  /** All entries, the least recently requested first. */
   get all(): PopularUrl[] {
     return [...this.#urls.values()];
   }

@@ -40,9 +40,9 @@ export interface TailLine {
  * does.
  */
 export interface TailFilter {
-  /** `404`, or `5xx` for a class. */
+  /** Statuses such as `404`, or classes such as `5xx`. */
   readonly status?: readonly string[];
-  /** Upper case. */
+  /** Methods, in upper case. */
   readonly method?: readonly string[];
   readonly outcome?: readonly string[];
   /** Hosts; `*.shop.example` for subdomains. A host without a port matches every port. */
@@ -75,7 +75,10 @@ const matchesHost = (wanted: string, host: string): boolean => {
   return wanted.startsWith("*.") ? name.endsWith(wanted.slice(1)) : wanted === host || wanted === name;
 };
 
-/** What listeners of a region want to know. Meter -> shard, `POST /watch`; shard -> edge, in a response's metadata. */
+/**
+ * The filters of a region's `meridian tail` clients. The meter sends them to shards (`POST /watch`), and shards to
+ * edges in a response's metadata.
+ */
 export interface TailWatch {
   /** How long the filters apply, from the arrival of this message. */
   readonly lasts: Millis;
@@ -100,7 +103,7 @@ export interface TailQuota {
   readonly lines: number;
 }
 
-/** Where a listener continues. `meter` changes with each start of the meter, which then knows no earlier lines. */
+/** A listener's position in a meter's lines. `meter` changes when the meter restarts, which loses its earlier lines. */
 export interface TailPosition {
   readonly meter: string;
   readonly lines: number;
