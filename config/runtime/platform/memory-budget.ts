@@ -1,7 +1,8 @@
 // How the memory of an isolate is divided. The platform gives an isolate 128 MB, and resets it beyond that, with every
 // request in it. Shards, hub and edge of a region may share one, so everything that grows has a share of `memoryMiB`.
 // What the budget leaves of the 128 MB is for the code, for requests that the edge sends straight to an origin, for the
-// runtime's own part of requests that wait at the edge (under 3 KB each), and for garbage that V8 has not collected yet.
+// runtime's own part of requests that wait at the edge (under 3 KB each), and for garbage that V8 has not collected
+// yet.
 //
 // | share      | of 96 MiB | what holds it                                          | beyond it                                   |
 // |------------|-----------|--------------------------------------------------------|---------------------------------------------|
@@ -14,8 +15,8 @@
 // | rates      |         4 | clients' rates                                         | the rate that was idle longest is dropped   |
 // | shards     |         2 | what each of 256 shards needs, even if it is empty     | the configuration is refused                |
 //
-// Those hashes borrow up to 8 MiB from the entries, so a site with few purges sets nothing aside for them.
-// With `eviction: "lru"`, the least recently used entries and copies are evicted, and the disks' order borrows 1 MiB.
+// The purge hashes borrow up to 8 MiB from the entries, so a site with few purges sets nothing aside for them. With
+// `eviction: "lru"`, the least recently used entries and copies are evicted, and the disks' order borrows 1 MiB.
 
 import { LIMITS } from "../../limits.ts";
 import { type Bytes, bytes, MiB } from "../units.ts";

@@ -77,7 +77,7 @@ export const PLAN_LIMITS: Readonly<Record<PlanLimit, { readonly finding: string;
   "rows-written": daily("rows written by Durable Objects"),
 };
 
-/** What happened and what helps, without a final full stop. */
+/** A limit's explanation and remedy, without a final full stop. */
 export const explainLimit = (limit: PlanLimit): string => `${PLAN_LIMITS[limit].finding}. ${PLAN_LIMITS[limit].advice}`;
 
 /**
