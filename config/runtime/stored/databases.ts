@@ -23,7 +23,7 @@ const HUB_TABLES = `
   ) WITHOUT ROWID;
 `;
 
-/** The log and the audit log (control-plane/hub/log/log.worker.ts). */
+/** A hub stores its log and the audit log (control-plane/hub/log/log.worker.ts). */
 export const HUB_DATABASE: DatabaseFormat = { name: "the hub's database", firstTables: HUB_TABLES, migrations: [] };
 
 /**
@@ -34,7 +34,7 @@ export const HUB_DATABASE: DatabaseFormat = { name: "the hub's database", firstT
 export const SHARD_DATABASE: DatabaseFormat = { name: "the shard's database", migrations: [] };
 
 /**
- * A meter stores the keys `ledger` (control-plane/meter/ledger.ts) and `quarter TIME`, which releases up to 0.10.0
- * neither have nor read.
+ * A meter stores the keys `ledger` (control-plane/meter/ledger.ts) and `quarter TIME`. Releases up to 0.10.0 neither
+ * have nor read the latter.
  */
 export const METER_DATABASE: DatabaseFormat = { name: "the meter's database", migrations: [] };
