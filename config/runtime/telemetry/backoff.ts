@@ -19,8 +19,8 @@ export class Backoff {
   }
 
   /**
-   * Starts a pause after a failed delivery. `random`, from 0 to 1, takes up to half off the pause, so that isolates do
-   * not retry together.
+   * Starts a pause after a failed delivery. `random`, from 0 to 1, scales the pause from half to full, so that isolates
+   * do not retry together.
    */
   failed(now: number, random: number, retryAfterMillis = 0): void {
     const { first, max, retryAfter } = EXPORT_PAUSE_MILLIS;
