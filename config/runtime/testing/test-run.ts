@@ -16,8 +16,8 @@ export const ADVANCED_BINDING = "MERIDIAN_ADVANCED_MILLIS";
 export const CF_HEADER = "meridian-cf";
 
 /**
- * The header of requests to the local process that holds the bindings of the team's own code. It has the cluster key,
- * and the object that a request is meant for.
+ * The header of requests to the local process that holds the bindings of the team's own code. It carries the cluster
+ * key, and names the target Durable Object.
  */
 export const BINDING_SERVER_HEADER = "meridian-internal-bindings";
 
