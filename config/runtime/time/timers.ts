@@ -113,7 +113,7 @@ export class Timers {
     return false;
   }
 
-  /** The clock without its steps back, which would delay everything that is pending. */
+  /** The time, corrected for backward jumps of the clock, which would otherwise delay all pending callbacks. */
   #now(): number {
     const reading = this.#ports.now();
     this.#setBackBy += Math.max(0, this.#lastReading - reading);
