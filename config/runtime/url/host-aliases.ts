@@ -37,8 +37,8 @@ export function withoutAlias(aliases: Aliases, url: string): string {
 }
 
 /**
- * Resolves aliases in the normalized URL or prefix of a purge. `//h:443/` gives two URLs, because it means `h` over
- * https and `h:443` over http, and only one of those may be an alias.
+ * Resolves aliases in the normalized URL or prefix of a purge. `//h:443/` gives two URLs, `h` over https and `h:443`
+ * over http, because one may be an alias and the other not.
  */
 export function sitesOfUrl(aliases: Aliases, url: string): string[] {
   if (!/^\/\/[^/?]*:(?:80|443)(?:[/?]|$)/.test(url)) return [withoutAlias(aliases, url)];

@@ -37,7 +37,7 @@ const resolved = (text: string, plain: RegExp): string =>
     return plain.test(character) ? character : `%${digits.toUpperCase()}`;
   });
 
-/** RFC 3986 section 5.2.4, for an absolute path without empty segments. */
+/** Removes `.` and `..` from an absolute path without empty segments (RFC 3986 section 5.2.4). */
 export function withoutDotSegments(path: string): string {
   if (!/\/\.\.?(?:\/|$)/.test(path)) return path;
   const segments: string[] = [];

@@ -25,8 +25,8 @@ export const SIGNATURE_COOKIE = "meridian-signature";
 /** The permission that a signature grants. */
 export interface Grant {
   /**
-   * With the port, unless it is the scheme's default. The scheme is not signed, so a redirect to https keeps a URL
-   * valid.
+   * The host, with its port unless that is the scheme's default. The scheme is not signed, so a redirect to https keeps
+   * a URL valid.
    */
   readonly host: string;
   readonly scope:
