@@ -14,7 +14,7 @@ import { type ChaosSample, type Received, receivedOf } from "./timeline.ts";
 const TIMEOUT_MILLIS = 15_000;
 /** Connections of all clients together: enough for a rate of 50 a second while no response arrives. */
 const MAX_CONNECTIONS = 1_000;
-/** What a client reads of a response at most. */
+/** The most bytes that a client reads of a response. */
 const BODY_BYTES = 4 * MiB;
 
 export interface ClientOptions {
@@ -68,7 +68,7 @@ export class SteadyClients {
     }
   }
 
-  /** Waits for the responses that are under way. */
+  /** Stops sending, and waits for the responses in progress. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     await Promise.all(this.#open);

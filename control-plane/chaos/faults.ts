@@ -1,5 +1,5 @@
-// The faults that `meridian chaos` can cause in the local run, as the calls to the launcher's endpoint that begin and
-// end them (local/admin.node.ts).
+// Defines the faults of `meridian chaos`. Each is a list of calls that begin it and end it, to the launcher's endpoint
+// (local/admin.node.ts).
 
 import { isRegionId } from "../../config/runtime/geo/regions.ts";
 
@@ -12,9 +12,9 @@ export interface Targets {
 }
 
 export interface LocalFault {
-  /** As the user gave it: `kill:weur`. */
+  /** The fault as the user wrote it, such as `kill:weur`. */
   readonly name: string;
-  /** What it does, for the report. */
+  /** The fault's description, for the report. */
   readonly meaning: string;
   /** The paths to POST to at the launcher's endpoint, in order to begin the fault. */
   readonly begin: readonly string[];
@@ -42,8 +42,8 @@ export const FAULT_KINDS: Readonly<Record<string, string>> = {
 };
 
 /**
- * The faults that are caused if the user names none, in the first region and at the origins. Empty if this run can have
- * none of them.
+ * Returns the faults to cause if the user names none: in the first region and at the origins. Empty if none applies to
+ * this run.
  */
 export function defaultFaults({ regions, links }: Targets): string[] {
   const [region = ""] = regions;
@@ -74,7 +74,7 @@ export function parseFault(name: string, targets: Targets): ParsedFault {
   return { kind: "fault", fault: { name, meaning: FAULT_KINDS[usage] ?? "", begin, end } };
 }
 
-/** The allowed range of a fault's numeric argument, by its placeholder. The launcher refuses other values. */
+/** The allowed range of a fault's numeric argument, by its placeholder. The ranges are within the launcher's limits. */
 const RANGES: Readonly<Record<string, readonly [min: number, max: number]>> = {
   PERCENT: [1, 99],
   SECONDS: [-3_600, 3_600],

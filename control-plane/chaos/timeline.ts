@@ -1,4 +1,4 @@
-// What clients noticed, second by second and for each fault.
+// Summarizes the responses that clients got during `meridian chaos`, for each fault.
 
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { CacheOutcome } from "../latency/observation.ts";
