@@ -16,7 +16,7 @@ import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { Cables } from "./link/links.node.ts";
 import type { RunWaits } from "./supervision/run-waits.ts";
 
-/** How far a region's clock can be set wrong: an hour, as after a mistaken change to summer time. */
+/** The largest offset for a region's clock: an hour, as after a mistaken change to summer time. */
 const CLOCK_MILLIS = 3_600_000;
 
 export interface RegionStatus {
@@ -25,11 +25,11 @@ export interface RegionStatus {
   readonly state: "live" | "drained" | "down" | "restarting" | "failed";
   readonly edge: string;
   readonly pid?: number;
-  /** The targets of its cut links: regions, and origins as `origin:NAME`. */
+  /** The targets of the region's cut links: regions, and origins as `origin:NAME`. */
   readonly cut: readonly string[];
 }
 
-/** The endpoint's response to every request that it does not refuse: the run as it is now. */
+/** The endpoint's response to a successful request: the run's current state. */
 export interface LauncherResponse {
   readonly regions: readonly RegionStatus[];
   /** The run's links as `FROM>TO`, where TO is a region or `origin:NAME`. */

@@ -1,7 +1,6 @@
-// A local run and the operations on it. A run has regions, links between them, the example origin, and doors: the
-// proxies that clients connect to. It maintains the regions' states for the doors (live, drained or down) and the
-// record of the run on disk, and supervises every process: one that exits by itself is restarted, one that was stopped
-// stays stopped.
+// `Cluster` holds a local run: its regions, the links between them, the example origin, and the *doors*, which are the
+// proxies that clients connect to. It tracks whether each region is live, drained or down, and records the run on disk.
+// It restarts a process that exits by itself, but not one that was stopped.
 
 import type { IncomingMessage, Server } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -29,7 +28,7 @@ import type { SupervisionEvent } from "./supervision/restart-policy.ts";
 import { RunWaits } from "./supervision/run-waits.ts";
 import { type Child, Supervised } from "./supervision/supervised.node.ts";
 
-/** How long a started region may take to join before clients are admitted regardless. */
+/** How long to wait for a started region's hub to join, before clients are admitted anyway. */
 const REGION_GREETING_MILLIS = 10_000;
 
 /** A run's addresses: URLs without a trailing slash. */
@@ -51,7 +50,7 @@ interface Member {
   readonly place: Coordinates;
   readonly process: LocalRegion;
   readonly supervised: Supervised;
-  /** The faults that were caused in its process. They end with it. */
+  /** The faults injected into the region's process. They end with the process. */
   readonly faults: Set<ProcessFault>;
 }
 
@@ -147,13 +146,13 @@ export class Cluster implements Controls {
     return supervised;
   }
 
-  /** Called when a supervised process has exited by itself. */
+  /** Must be called when a supervised process has exited by itself, so that it is restarted. */
   lost(child: Child, why: string): void {
     if (!this.isStopping) this.#supervised.get(child)?.lost(why);
   }
 
   async startRegions(): Promise<void> {
-    // The binding server starts first, because Miniflare gives shared data to the oldest runtime.
+    // The binding server starts first, because Miniflare keeps shared data, such as KV, in the oldest runtime.
     if (this.#bindingServer !== undefined) await this.#supervised.get(this.#bindingServer)?.start();
     await Promise.all([...this.#regions.values()].map(({ supervised }) => supervised.start()));
   }
@@ -177,7 +176,7 @@ export class Cluster implements Controls {
     return [...this.#regions.values()].filter(isListening).map(({ process }) => process);
   }
 
-  /** The regions' state for the doors. */
+  /** Each region's place and state, by which the doors choose a region. */
   doors(): Door[] {
     return [...this.#regions].map(([region, { place }]) => ({ region, place, state: this.#doorOf(region) }));
   }
@@ -266,7 +265,7 @@ export class Cluster implements Controls {
     void this.record();
   }
 
-  /** Called for each request through the control door: a successful drain changes the front door's targets. */
+  /** Called after each request to the control API. After a drain or undrain, it reloads the list of drained regions. */
   hearControl = (request: IncomingMessage, handed: Handed): void => {
     const isDrain = request.method === "POST" && /^\/v1\/regions\/[^/]+\/(un)?drain/.test(request.url ?? "");
     if (isDrain && handed.kind === "responded" && handed.status < 300) void this.#learnDrained();
@@ -349,7 +348,7 @@ export class Cluster implements Controls {
     });
   }
 
-  /** A region's state for the doors. */
+  /** Whether a region is live, drained or down. */
   #doorOf(region: RegionId): Door["state"] {
     if (this.#regions.get(region)?.process.pid === undefined) return "down";
     return this.#drained.has(region) ? "drained" : "live";
@@ -405,9 +404,7 @@ export class Cluster implements Controls {
 
 const isListening = ({ process, faults }: Member): boolean => process.pid !== undefined && !faults.has("frozen");
 
-/**
- * The event for the process `name`, which exited by itself, was restarted or has failed; `region` if it belongs to one.
- */
+/** Words a process's loss, restart or failure as an event for the user. */
 function supervisionEvent(name: string, region: RegionId | undefined, event: SupervisionEvent): LaunchEvent {
   switch (event.kind) {
     case "lost": {

@@ -12,7 +12,10 @@ export type LaunchEvent =
   | { readonly kind: "reload"; readonly state: "applied" | "restarting" | "refused"; readonly text: string }
   /** A region's process exited by itself; it is restarted after a pause. */
   | { readonly kind: "region-lost"; readonly region: RegionId; readonly text: string }
-  /** Another process exited by itself, a lost process was restarted, or it failed after several losses in a row. */
+  /**
+   * A process other than a region exited by itself; or any process was restarted, or was given up after several exits
+   * in a row.
+   */
   | {
       readonly kind: "process";
       readonly process: string;

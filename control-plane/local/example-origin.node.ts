@@ -53,7 +53,7 @@ export class ExampleOrigin implements Child {
       throw new Error(`the example origin did not start on port ${port}: see ${this.#logFile}`);
     }
     void ended.then(() => {
-      // `stop` clears the field first, so this exit was intended.
+      // `stop` clears `#child` first, so a mismatch means that the exit was intended.
       if (this.#child !== child) return;
       this.#child = undefined;
       this.#onLost(`its process exited; see ${this.#logFile}`);

@@ -35,7 +35,7 @@ function tokenIn(stateFolder: string): string | undefined {
   throw new Error(`${file} ${error}: restart Meridian (npx meridian up), which creates a new one, or give --token`);
 }
 
-/** The run whose state is in this folder, like `readRun`. */
+/** Reads `run.json` in a state folder; undefined if it is missing. */
 export function runIn(stateFolder: string): RunRecord | undefined {
   const file = join(stateFolder, "run.json");
   const json = readIfThere(file);
@@ -57,7 +57,7 @@ export function siteUrl(text: string, api: string, folder: string): string {
   return /^\/(?!\/)/.test(text) ? `${localSite(api, folder) ?? ""}${text}` : text;
 }
 
-/** The front door of the local run; undefined if `api` is not that run's. */
+/** The local run's front door URL; undefined if `api` is not that run's control API. */
 export function localSite(api: string, folder: string): string | undefined {
   const run = readRun(folder);
   return run?.control === api ? run.frontDoor : undefined;
@@ -86,7 +86,7 @@ export function localRun(stateFolder: string): LocalRun {
   };
 }
 
-/** The processes and links behind `api`; undefined if that is not a run of this installation. */
+/** The status of each local region; undefined if `api` is not this installation's run. */
 export async function localRegions(folder: string, api: string): Promise<readonly RegionStatus[] | undefined> {
   try {
     const { run, call } = localRun(findStateFolder(folder));

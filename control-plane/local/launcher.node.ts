@@ -70,11 +70,11 @@ import type { RunSettings, StartedFrom } from "./state/state-files.ts";
 import { DEFAULT_STATE_FOLDER, StateFolder } from "./state/state-folder.node.ts";
 import { lossNotices } from "./supervision/loss-notices.node.ts";
 
-/** How many origins can be added or moved before the regions must restart. Each takes two ports for each region. */
+/** How many origins can be added or moved before the regions must restart. Each takes two ports per region. */
 const SPARE_WAYS = 8;
 
 export interface LaunchOptions {
-  /** The validated configuration, as written in its file. */
+  /** The validated configuration, before it is adapted to this run. */
   readonly config: Config;
   /**
    * The configuration without defaults filled in. With it, applied versions survive a release that changes the
@@ -100,8 +100,8 @@ export interface LaunchOptions {
   /** Another script for the regions, for tests of the launcher itself. */
   readonly workerEntry?: string;
   /**
-   * The timeout mode, if the regions' script has a fixed one. Otherwise the launcher turns timeouts on while the run
-   * has a fault.
+   * Fixes whether the regions use timeouts, if their script has decided that. By default they are on during faults and
+   * experiments.
    */
   readonly waits?: Waits;
   /** Replaces `bundleProject`. Tests share one bundle among many runs. */
@@ -136,7 +136,7 @@ export interface Plan {
   readonly wantsExample: boolean;
   readonly folder: StateFolder;
   readonly held: HeldPorts;
-  /** What wrangler's files declare for the team's own code. */
+  /** The variables and bindings that wrangler's files declare for the team's own code. */
   readonly declared: ReadBindings;
   readonly onEvent: (event: LaunchEvent) => void;
 }
@@ -179,7 +179,7 @@ async function start(plan: Plan): Promise<Launched> {
   for (const text of shrinkDiskCaches(plan.regions.map(plan.folder.regionState), plan.config.shelfMiB)) {
     plan.onEvent({ kind: "notice", text });
   }
-  // Read before the long part of a start, so that errors show at once.
+  // The secrets are read before the slow part of a start, so that errors show at once.
   const [token] = await Promise.all([plan.folder.token(), plan.folder.clusterKey()]);
   const unreachable = checkOrigins(othersOrigins(plan));
   const findAddress = await openGeoDatabase(plan.geoDatabase).catch((error: Error) => {
@@ -191,7 +191,7 @@ async function start(plan: Plan): Promise<Launched> {
     const originStarted = plan.wantsExample ? addExampleOrigin(cluster, plan) : undefined;
     const { bundle = bundleProject, workerEntry = LOCAL_ENTRY, configFile } = plan.options;
     const bundled = withCode(plan, (options) => bundle(workerEntry, configFile, options));
-    // If one fails, the other must have ended before the run is stopped.
+    // Wait for both, so that a failure of one does not stop the run while the other is in progress.
     await Promise.allSettled([originStarted, bundled]);
     const [next] = await Promise.all([bundled, originStarted]);
     step(`bundled the Worker (${Math.round(next.script.code.length / 1024)} KiB) and read the address database`);
@@ -221,10 +221,9 @@ async function start(plan: Plan): Promise<Launched> {
   }
 }
 
-/** What regions are started with. */
 export type Startable = Pick<Launched, "plan" | "script">;
 
-/** Bundles the script, and adds to the plan what belongs to the team's own code. Rejects like `bundle`. */
+/** Bundles the script, and adds the bindings of the team's own code to the plan. Rejects like `bundle`. */
 export async function withCode(plan: Plan, bundle: (options: BundleOptions) => Promise<Script>): Promise<Startable> {
   const file = plan.options.configFile && ownWorkerOf(plan.options.configFile);
   if (!file || !existsSync(file)) return { plan: { ...plan, declared: NO_BINDINGS }, script: await bundle({}) };
@@ -236,7 +235,10 @@ export async function withCode(plan: Plan, bundle: (options: BundleOptions) => P
   return { plan: { ...plan, declared }, script: await (isRight ? early : bundle({ settings: declared.ownBuild })) };
 }
 
-/** Starts the regions, of which none may be running, and waits until they are ready. Returns what became of their caches. */
+/**
+ * Starts the regions, of which none may be running, and waits until they are ready. Returns whether a cache was
+ * emptied.
+ */
 export async function startRegions(run: Launched, next: Startable): Promise<"kept" | "emptied"> {
   const { cluster, ownLines } = run;
   const { declared, regions, folder, onEvent, held } = next.plan;
@@ -250,7 +252,7 @@ export async function startRegions(run: Launched, next: Startable): Promise<"kep
   ownLines.use(next.script);
   const startWith = async (flags: readonly string[]): Promise<void> => {
     if (!cluster.isStopping) await addRegions(run, next, flags).finally(() => held.release());
-    // Written before anything is started that could be left behind.
+    // `run.json` is written before any region starts, so that a later start can find leftover processes.
     await cluster.record();
     if (cluster.isStopping) throw new Error("the run has been stopped");
     await cluster.startRegions().catch((error: Error) => {
@@ -416,8 +418,8 @@ async function addRegions(
 }
 
 /**
- * Returns the run's initial routes and origins (version 0) as the user wrote them, without defaults. A rollback to
- * version 0 stores them in this form.
+ * Returns the plan's routes and origins without defaults. They become version 0, and a rollback to that must not store
+ * defaults.
  */
 export function writtenInRun({ config, options: { written } }: Plan): WrittenSettings | undefined {
   if (written === undefined) return undefined;

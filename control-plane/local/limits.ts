@@ -1,11 +1,14 @@
-// Limits of the local run: of its links, doors and processes.
+// Limits of the local run's proxies and processes.
 
 import { DELIVERED_HEADER_BYTES } from "../site/long-headers.ts";
 
 export const LOCAL_LIMITS = {
-  /** A response's status line and headers: `ORIGIN_HEADER_BYTES`, and the headers that Meridian adds. */
+  /**
+   * The maximum size of a response's status line and headers: `ORIGIN_HEADER_BYTES` plus the headers that Meridian
+   * adds.
+   */
   doorResponseHeadBytes: DELIVERED_HEADER_BYTES,
-  /** How long the front door avoids an unresponsive edge, before one request tries it again. */
+  /** How long the front door tries an unresponsive edge last. */
   silentEdgeMillis: 5_000,
   /**
    * How long a region may take to start before the launcher reports a failure. An error in the runtime shows at once,

@@ -49,7 +49,9 @@ export function fixedChanges(before: Plan, after: Plan): string[] {
 const canBeVersion = (plan: Plan): boolean =>
   bindingsOf(plan).missing.length === 0 && whyTooLarge(plan.config) === undefined;
 
-/** Prepares the running regions for a version with the plan's routes and origins, if they can use one. */
+/**
+ * Prepares the running regions to take the plan's routes and origins as a version, or reports that they must restart.
+ */
 export async function prepareVersion(run: Launched, plan: Plan): Promise<"prepared" | "needs-restart"> {
   const { cluster } = run;
   const { bindings, variables } = cluster.listening()[0]?.options ?? {};
@@ -58,7 +60,7 @@ export async function prepareVersion(run: Launched, plan: Plan): Promise<"prepar
   const hasSecrets = Object.entries(bindingsOf(plan).variables).every(([name, value]) =>
     isDeepStrictEqual(variables?.[name], value),
   );
-  // A version must not send a secret to a new address.
+  // A change of secrets needs a restart. So does sending a secret to a new address, which no version may do.
   if (!hasSecrets || withSettings(compiled, settingsText(plan.config)).kind === "invalid") return "needs-restart";
   await startExample(cluster, plan);
   return linkOrigins(cluster, plan.config);
@@ -86,7 +88,7 @@ async function linkOrigins(cluster: Cluster, config: Config): Promise<"prepared"
 const send = ({ options }: LocalRegion, path: string, value?: string): Promise<string | undefined> =>
   sendReload(options.ports.control, options.bindings.CLUSTER_KEY ?? "", path, value);
 
-/** Makes the edges of all regions poll for the current version until they use `version`. */
+/** Makes the edges of all regions poll until they use `version`, for at most `TAKE_OVER_MILLIS`. */
 export async function takeOver(cluster: Cluster, version: VersionId): Promise<void> {
   const deadline = performance.now() + TAKE_OVER_MILLIS;
   const awaitVersion = async (region: LocalRegion): Promise<void> => {
@@ -97,7 +99,7 @@ export async function takeOver(cluster: Cluster, version: VersionId): Promise<vo
 
 /**
  * Restarts the regions with another plan or script, and calls `beforeOpening` while requests still wait. Rejects if
- * either fails. Returns what became of the caches.
+ * either fails. Returns whether a cache was emptied.
  */
 export async function restart(
   run: Launched,

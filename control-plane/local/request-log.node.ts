@@ -12,8 +12,8 @@ import type { Config } from "../../config/schema/schema.ts";
 import { openOn } from "./door/door.node.ts";
 
 /**
- * The size at which the request log's file is rotated. With the previous file, the log takes twice as much. A batch has
- * half a million characters at most.
+ * The size at which the request log's file is rotated. One previous file is kept. The batch limit below allows for a
+ * sender's maximum of half a million characters.
  */
 const REQUEST_LOG_BYTES = 64 * MiB;
 const REQUEST_LOG_BATCH_BYTES = 4 * MiB;

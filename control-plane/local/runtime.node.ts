@@ -30,8 +30,8 @@ export const HOST = "127.0.0.1";
  */
 const HEAP_MIB = 128;
 /**
- * The size of V8's space for new objects. V8 would give a small heap less, and collect them while their requests still
- * need them.
+ * The size of V8's space for new objects. V8's default for a small heap is less, so it would collect while requests
+ * still need those objects.
  */
 const YOUNG_MIB = 4;
 /**
@@ -41,12 +41,13 @@ const YOUNG_MIB = 4;
  */
 const FIRST_COLLECTION_MIB = 4;
 
-/** What a team's own bindings add to a runtime (own-code/wiring.node.ts). */
 export interface Wiring {
   readonly bindings: Partial<Pick<V4WorkerOptions, "durableObjects" | "serviceBindings">>;
-  /** The Worker's name in wrangler's file, the folder with its data, and the one in which runtimes find each other. */
+  /**
+   * The Worker's name in wrangler's file, the folder with its data, and the registry in which runtimes find each other.
+   */
   readonly shared?: Pick<Emulated, "name" | "folder" | "registry">;
-  /** Further statements of the main module. */
+  /** Extra JavaScript to append to the main module. */
   readonly exports?: string;
 }
 
@@ -98,7 +99,7 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
   /** Handles a log line that `onLine` has not reported. */
   protected abstract heard(line: RuntimeLine): void;
 
-  /** A text that identifies the process by its command line. */
+  /** A part of the process's command line that identifies it. */
   get sign(): string {
     return `=${HOST}:${this.options.ports.unused}`;
   }
@@ -240,7 +241,8 @@ const MAIN_MODULE = 'export * from "./worker.js"; export { default } from "./wor
 type ModuleRequest = Pick<Request, "url" | "method" | "json">;
 
 /**
- * How the runtime requests the script, and the name that it expects back. The flag `new_module_registry` changes both.
+ * Maps the specifier by which the runtime requests the script to the module name that it expects. The flag
+ * `new_module_registry` changes both.
  */
 const SCRIPT_NAMES: ReadonlyMap<unknown, string> = new Map([
   ["/worker.js", "worker.js"],
@@ -301,7 +303,7 @@ class CrashLog extends RuntimeLog {
   }
 }
 
-/** Why a start failed, without Miniflare's guesses. */
+/** Returns the error for a failed start, without Miniflare's guesses at the cause. */
 function startFailure(name: string, { logFile, stateFolder }: RuntimeOptions, error: Error): Error {
   if (error instanceof PortInUse) return error;
   const isRuntime = (error as NodeJS.ErrnoException).code === "ERR_RUNTIME_FAILURE";
