@@ -102,7 +102,7 @@ const nodeModules: Plugin = {
     onResolve({ filter: builtIn }, ({ path }) => ({ path: path.replace(/^(?!node:)/, "node:"), external: true }));
 
     const { defineEnv } = await import("unenv");
-    // wrangler keeps the real `debug`.
+    // The `debug` package is not replaced, because wrangler keeps it too.
     const { debug: _, ...shims }: Record<string, string> = defineEnv({ nodeCompat: false, npmShims: true }).env.alias;
     onResolve({ filter: new RegExp(`^(?:${Object.keys(shims).join("|")})$`) }, ({ path, kind }) =>
       kind === "require-call"

@@ -17,7 +17,7 @@ import { type Built, runBundler, withMap } from "./bundler.node.ts";
 import { buildOwnCode, digestOfHook, type OwnBuild } from "./own-build.node.ts";
 import type { OwnDecoder } from "./own-decoder.ts";
 
-/** The local entry; tests may use their own. */
+/** The Worker's entry module in a local run. Tests may use their own. */
 export const LOCAL_ENTRY: string = moduleFile("edge/local/local.worker.ts");
 export { COMPATIBILITY } from "../../package/wrangler-file.node.ts";
 
@@ -30,7 +30,7 @@ export interface Script extends Built {
 }
 
 export interface BundleOptions {
-  /** Only a deployed script has its configuration in it. */
+  /** The configuration to embed in the script. Only set for a deployment. */
   readonly configuration?: string;
   /** The settings for building the team's own code. `plugins` also applies only to that code. */
   readonly settings?: BuildSettings | undefined;
@@ -44,7 +44,7 @@ const BANNER = 'import { createRequire as __createRequire } from "node:module"; 
 const dashboard = async (): Promise<string> =>
   IS_COMPILED ? readFile(BUILT_DASHBOARD, "utf8") : (await import("../../dashboard/build.node.ts")).bundleDashboard();
 
-/** The texts that the script imports as `meridian:NAME`. */
+/** A plugin that provides the dashboard and the configuration as `meridian:NAME` imports. */
 const texts = (configuration: string | undefined): Plugin => ({
   name: "texts",
   setup({ onResolve, onLoad }) {
@@ -110,13 +110,13 @@ const warningAbout = (decoder: OwnDecoder | undefined): string | undefined =>
     : undefined;
 
 /**
- * The path at which the team's own Worker would be: beside the configuration. For the example's configuration, it is
- * beside the project's.
+ * The path of the team's meridian.worker.ts, which may not exist. It is beside `configFile`, or beside the project's
+ * configuration if `configFile` is the example's.
  */
 export const ownWorkerOf = (configFile: string): string =>
   resolve(dirname(configFile === EXAMPLE_CONFIG ? DEFAULT_CONFIG : configFile), "meridian.worker.ts");
 
-/** The script of `entry`, with the team's own Worker in front if there is one. Rejects like `runBundler`. */
+/** Bundles `entry`, with the team's own Worker in front if there is one. Rejects like `runBundler`. */
 export async function bundleProject(
   entry: string,
   configFile: string | undefined,
@@ -134,7 +134,7 @@ export async function bundleProject(
 /** Like `bundleProject`, but then stops the bundler's process to free its memory. For callers that bundle only once. */
 export const bundleAndStop: typeof bundleProject = (...what) => bundleProject(...what).finally(stop);
 
-/** The code of `entry` alone. `plugins` take precedence over the usual ones. Rejects like `runBundler`. */
+/** Bundles `entry` without a team's code. `plugins` take precedence over the usual ones. Rejects like `runBundler`. */
 export const bundleWorker = async (
   entry: string,
   plugins: readonly Plugin[] = [],

@@ -5,13 +5,13 @@ import { type BuildFailure, type BuildOptions, build, formatMessages } from "esb
 /** One ES module. */
 export interface Built {
   readonly code: string;
-  /** Its source map in base64, if the options select an inline one. */
+  /** The source map in base64, if the options select an inline one. */
   readonly map?: string | undefined;
 }
 
 const MAP_BEGINS = "//# sourceMappingURL=data:application/json;base64,";
 
-/** A module with its map, as the bundler reads it. */
+/** Returns a module's code with its source map inlined. */
 export const withMap = ({ code, map }: Built): string => (map === undefined ? code : code + MAP_BEGINS + map);
 
 /** Rejects with the bundler's own messages if the source does not build. */

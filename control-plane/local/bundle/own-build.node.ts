@@ -81,9 +81,9 @@ export const digestOfHook = async (built: Built): Promise<string | undefined> =>
 /** Builds the code in `ownFile` and returns its `digestOfHook`; undefined if the file does not exist. Never rejects. */
 export async function hookDigest(ownFile: string, settings?: BuildSettings): Promise<string | undefined> {
   if (!existsSync(ownFile)) return undefined;
-  // A failed build gets a random digest. The build of the whole script then reports the error, unless the file was
-  // saved meanwhile.
-  // `keepNames` is off, because it was off for the digests that earlier releases have recorded.
+  // A failed build gets a random digest, which matches no earlier one. The later build of the whole script reports the
+  // error, unless it was fixed meanwhile.
+  // `keepNames` is off, as it was for the digests that earlier releases recorded.
   return buildOwnCode(ownFile, { ...settings, keepNames: false }).then(digestOfHook, () => randomUUID());
 }
 
