@@ -19,7 +19,7 @@ export class Barrier {
     return this.#closed?.promise;
   }
 
-  /** Notes a request that passes, until its response has ended. */
+  /** Counts a request as in progress until its response has ended. Endless streams do not count. */
   pass(request: IncomingMessage, response: ServerResponse): void {
     if (isEndless(request)) return;
     this.#inProgress.add(response);

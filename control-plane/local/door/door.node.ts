@@ -1,7 +1,7 @@
-// A door: a server on 127.0.0.1 that forwards requests (proxy.node.ts), and responds with a problem (RFC 9457, RFC
+// A *door* is a server on 127.0.0.1 that forwards requests (proxy.node.ts), and responds with a problem (RFC 9457, RFC
 // 9209) if no target accepts one. Each door chooses its targets. Invariants: an error in one exchange affects no other
-// and never stops the process; header bytes pass unchanged, since they are opaque (RFC 9110 section 5.5); connections
-// and heads have limits (../limits.ts), and beyond them the client gets an error.
+// and never stops the process; header bytes pass unchanged, since they are opaque (RFC 9110 section 5.5); beyond the
+// limits on connections and request heads (below) or on response heads (../limits.ts), the client gets an error.
 //
 // Doors run in the launcher's process, not in a Worker. A Worker takes more processor time for a request, sees no
 // client's address, and gets a target in absolute form with its host replaced by Host.
@@ -39,7 +39,7 @@ export interface DoorOptions {
   readonly name: string;
   readonly choose: (request: IncomingMessage) => ProxyPassage;
   readonly barrier?: Barrier | undefined;
-  /** Called with the outcome of each request, and its time, which is zero for a WebSocket. */
+  /** Called with each request's outcome and duration. A WebSocket's duration is zero. */
   readonly onHanded?: (request: IncomingMessage, handed: Handed, took: Millis) => void;
   /**
    * Called for each purge request that reaches no edge, because Node cannot parse it or its sender has left. `port` is
@@ -50,7 +50,7 @@ export interface DoorOptions {
   readonly connections?: number;
 }
 
-/** Makes a door; `listen` opens it. */
+/** Creates a door's server; `openOn` makes it listen. */
 export function createDoor(options: DoorOptions): Server {
   const { name, barrier, connections = DOOR_CONNECTIONS } = options;
   /** Connections beyond the limit, which have already had a response. */
@@ -66,7 +66,7 @@ export function createDoor(options: DoorOptions): Server {
       requestTimeout: 0,
       noDelay: true,
       maxHeaderSize: DOOR_REQUEST_HEAD_BYTES,
-      // `requestTarget` refuses a request without Host, with an explanation.
+      // Node need not check Host: `requestTarget` refuses a request without it, and explains why.
       requireHostHeader: false,
       shouldUpgradeCallback: ({ method, headers }) =>
         method === "GET" && headers.upgrade?.toLowerCase() === "websocket" && "sec-websocket-key" in headers,
@@ -101,7 +101,7 @@ export function createDoor(options: DoorOptions): Server {
   server.maxHeadersCount = 0;
   let open = 0;
   server.on("connection", (socket: Socket) => {
-    // Node writes a head as UTF-8 where it flushes it by itself, which would encode the bytes of headers a second time.
+    // Node would flush response headers as UTF-8, which would encode their bytes twice.
     socket.setDefaultEncoding("latin1");
     open += 1;
     socket.once("close", () => {
@@ -114,7 +114,7 @@ export function createDoor(options: DoorOptions): Server {
     socket.end(wireOf(problemOf(name, 503, detail, "too-many-connections")));
     setTimeout(() => socket.destroy(), REFUSED_CONNECTION_MILLIS).unref();
   });
-  // Beyond this, connections are closed without a response: each response takes a file descriptor.
+  // Further connections are closed without a 503, because even a refusal takes a file descriptor.
   server.maxConnections = connections + DOOR_CONNECTIONS_REFUSED;
   server.on("clientError", (error: NodeJS.ErrnoException & { rawPacket?: Buffer }, socket: Socket) => {
     const purge = error.code === "HPE_INVALID_METHOD" ? purgeIn(error.rawPacket) : undefined;
@@ -218,7 +218,7 @@ const CODES: Readonly<Record<number, readonly [code: string, proxyError: string]
   503: ["unreachable", "destination_unavailable"],
 };
 
-/** The `Proxy-Status` error for each problem code that is not its status's default in `CODES`. */
+/** The `Proxy-Status` errors of special problem codes. Other problems get their status's default from `CODES`. */
 const SPECIAL_ERRORS = {
   "too-many-connections": "connection_limit_reached",
   "lost-on-the-way": "connection_terminated",

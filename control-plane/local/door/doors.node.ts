@@ -27,7 +27,7 @@ import { purgeCounter } from "./refused-purges.node.ts";
 import { PROBE_PAUSE_MILLIS, RegionQueue } from "./region-queue.ts";
 import { untilCaughtUp } from "./sign-of-life.node.ts";
 
-/** The doors' view of the run; read for each request, because regions come and go. */
+/** The run's state that its proxies need. They read it for each request, because regions come and go. */
 export interface Surroundings {
   readonly atlas: Atlas;
   readonly doors: () => readonly Door[];
@@ -77,8 +77,8 @@ export function createFrontDoor(surroundings: Surroundings, onHanded?: DoorOptio
     barrier: surroundings.barriers?.front,
     choose: (request) => {
       const place = placeOf(request, surroundings);
-      // An emulated data centre delays only the start of a message. So a WebSocket skips it, and the door delays all
-      // its bytes by the distance to the region.
+      // A WebSocket bypasses the emulated data centre, which delays only the start of a message. The door applies the
+      // whole distance to the region instead.
       const centre = request.headers.upgrade?.toLowerCase() === "websocket" ? undefined : nearestDataCentre(place);
       const targets = nearestFirst(place, surroundings.doors())
         .map((door): ProxyTarget => {

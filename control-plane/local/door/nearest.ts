@@ -7,7 +7,7 @@ import { parseIpAddress } from "../../../config/runtime/geo/ip-address.ts";
 import { parseMeridianFrom } from "../../../config/runtime/geo/meridian-from.ts";
 import { type Coordinates, REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 
-/** A region's state for the front door. */
+/** A region as the front door sees it when it chooses where to send a client. */
 export interface Door {
   readonly region: RegionId;
   readonly place: Coordinates;

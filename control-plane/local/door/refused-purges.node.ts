@@ -12,7 +12,10 @@ import {
 
 /** How many different purge methods, such as `BAN`, one run reports on the screen. Real senders use two or three. */
 const NOTICED_METHODS = 8;
-/** How long an edge may take to count a refused purge. Beyond `COUNTED_AT_ONCE` at a time, purges go uncounted. */
+/**
+ * The timeout for reporting a refused purge to an edge, which counts it. At most `COUNTED_AT_ONCE` reports run at a
+ * time; further purges go uncounted.
+ */
 const COUNTING_MILLIS = 5_000;
 const COUNTED_AT_ONCE = 16;
 
@@ -31,8 +34,8 @@ export function purgeIn(packet: Buffer | undefined): UnseenPurge | undefined {
 }
 
 /**
- * Returns the purge if a request whose client has left is a `PURGE`. Undefined for the requests of `purgeCounter`
- * itself.
+ * Describes a `PURGE` request whose client has disconnected. Undefined for other methods, and for the requests of
+ * `purgeCounter`.
  */
 export const abandonedPurge = ({ method, url = "/", headers }: IncomingMessage): UnseenPurge | undefined =>
   method === "PURGE" && !(SENT_METHOD_HEADER in headers) ? { method, target: url, host: headers.host } : undefined;

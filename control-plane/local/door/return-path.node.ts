@@ -26,7 +26,7 @@ export function wayBack(client: Writable, { roundTrip }: ResponseSource): Writab
 export interface ResponseHead {
   readonly status: number;
   readonly message: string | undefined;
-  /** Name, value, name, value. */
+  /** A flat list: name, value, name, value. */
   readonly headers: readonly string[];
 }
 

@@ -46,7 +46,10 @@ export async function untilCaughtUp(target: Endpoint): Promise<void> {
   if (await probe(target)) await probe(target);
 }
 
-/** The probes under way, by target. With one for each request, a crowd would make its own target look hung. */
+/**
+ * The probes in progress, by target. Requests share them, since one probe each could overload a target until it looks
+ * hung.
+ */
 const probes = new Map<string, Promise<boolean>>();
 
 function sharedProbe(target: Endpoint): Promise<boolean> {
