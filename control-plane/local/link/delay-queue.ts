@@ -1,5 +1,5 @@
 // A queue that delays each item by a fixed time and keeps their order: the core of an emulated distance. It decides
-// when an item is due and whether the queue is full; a shell owns the timer and the bytes (delay-stream.node.ts).
+// when an item is due and whether the queue is full; delay-stream.node.ts has the timer and the bytes.
 // Invariant: items leave in order, none before its time. A queue on hold (a cut link) releases nothing.
 
 import type { Bytes, Millis } from "../../../config/runtime/units.ts";

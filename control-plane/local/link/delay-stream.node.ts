@@ -77,8 +77,8 @@ export class DelayStream extends Transform {
   #deliver(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    // Due items stay in the queue while the reader is slow, so that the queue's limit covers them. Only the reader's
-    // next request ends the wait: the length of its buffer cannot, since it requests data before it empties the buffer.
+    // Due items stay in the queue while the reader is slow, so that the queue's limit covers them. Delivery resumes at
+    // the next `_read`. The buffer's length would mislead, since `_read` is called before the buffer is emptied.
     if (this.destroyed || !this.#isRequested) return;
     for (const item of this.#queue.takeDue(performance.now())) {
       if (item === END) this.#finish?.();

@@ -39,13 +39,13 @@ export interface LinkOptions extends OriginAddress {
   readonly reportsRefusal?: boolean;
 }
 
-/** Listens to what the caller of a new connection sends, before TLS is added. */
+/** Observes the bytes that a new connection's client sends, before TLS is added. */
 export type Tap = (sent: Readable) => void;
 
 interface Connection {
   readonly near: Socket;
   readonly oneWay: Millis;
-  /** The connection to the link's target. A cut link does not make it until it is healed. */
+  /** The connection to the link's target; absent until it is opened. A cut link opens it only once healed. */
   far?: Socket;
   readonly outward: DelayStream;
   readonly homeward: DelayStream;
@@ -58,7 +58,7 @@ function reportFailure({ near }: Connection, status: number): void {
   near.once("data", () => near.end(response)).once("end", () => near.end());
 }
 
-/** One direction of requests between two places; responses return over the same connections. */
+/** An emulated network path from one place to another. Responses return over the same connections. */
 export class Link {
   tap: Tap | undefined;
   #options: LinkOptions;
@@ -77,7 +77,7 @@ export class Link {
    */
   async listen(way: "whole" | "short" = "whole"): Promise<number> {
     const oneWay = way === "whole" ? this.#options.oneWay : millis(0);
-    // Half-open ends stay open: what an end has sent before it closed still has to arrive.
+    // `allowHalfOpen`, because bytes that one side sent before closing must still arrive.
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (near) => this.#accept(near, oneWay));
     server.maxConnections = LINK_CONNECTIONS;
     this.#servers.push(server);
@@ -85,7 +85,7 @@ export class Link {
     return (server.address() as AddressInfo).port;
   }
 
-  /** Leads new connections to another target, at the same distance. */
+  /** Sends new connections to another target, at the same distance. */
   leadTo(target: Omit<LinkOptions, "oneWay">): void {
     this.#options = { ...target, oneWay: this.#options.oneWay };
   }

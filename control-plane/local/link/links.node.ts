@@ -19,7 +19,7 @@ export interface Cabling {
   readonly links: ReadonlyMap<string, Link>;
   readonly ways: readonly OriginWay[];
   readonly bindings: Readonly<Record<string, Readonly<Record<string, number>>>>;
-  /** For each region, where the calls of its emulated data centres lead. */
+  /** For each region, the bindings that its emulated data centres call, and the places behind them. */
   readonly destinations: Readonly<Record<string, Destinations>>;
 }
 

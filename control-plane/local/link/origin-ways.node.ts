@@ -34,8 +34,8 @@ function endsOf(config: Config): { readonly end: OriginEnd; readonly place: Coor
 }
 
 /**
- * Returns a binding for each origin, and `spares` more, all still without links. The spare ones are spread over the
- * origins' places.
+ * Plans a service binding for each origin, and `spares` more for future origins, spread over the same places. Links are
+ * added later.
  */
 export function planWays(config: Config, spares: number): OriginWay[] {
   const used = endsOf(config).map((way) => ({ ...way, binding: originBinding(way.end.name), links: new Map() }));
