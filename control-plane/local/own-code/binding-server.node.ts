@@ -24,7 +24,7 @@ export class BindingServer extends Runtime<BindingServerOptions> {
   readonly #said = new Repetition();
   #isPrepared = false;
 
-  /** Makes a test's calls on a binding. */
+  /** Runs a test's chain of method calls on a binding, such as `DB.prepare(...).all()`. */
   async follow(chain: Chain): Promise<Outcome> {
     const headers = { [BINDING_SERVER_HEADER]: encodeURIComponent(JSON.stringify({ key: this.options.key })) };
     const init = { method: "POST", headers, body: JSON.stringify(chain) };

@@ -15,7 +15,7 @@ import type { DeclaredBindings } from "./given-bindings.ts";
 export interface ReadBindings extends DeclaredBindings {
   /** Each candidate file's size and modification time before it was read, including files that do not exist. */
   readonly stamps: Stamps;
-  /** Why nothing could be read. */
+  /** The error message, if the bindings could not be read. */
   readonly error?: string;
   /** A notice about a file that was ignored, although the user may expect it to be read. */
   readonly unread?: string | undefined;

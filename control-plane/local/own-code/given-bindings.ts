@@ -14,7 +14,6 @@ export type Variables = Readonly<Record<string, unknown>>;
 /** The method names of each binding that a test has replaced, by the binding's name. */
 export type StubMethods = Readonly<Record<string, readonly string[]>>;
 
-/** What wrangler's files declare. */
 export interface DeclaredBindings {
   /** Variables and secrets. */
   readonly variables: Variables;
@@ -32,7 +31,9 @@ export interface DeclaredBindings {
 export interface Emulated {
   /** The Worker's name, from which the ids and the folders of its Durable Objects are made. */
   readonly name: string;
-  /** Where `wrangler dev` keeps the same bindings' data, and where it announces the Workers that it runs. */
+  /**
+   * The folder in which `wrangler dev` keeps these bindings' data. `registry` is where it lists its running Workers.
+   */
   readonly folder: string;
   readonly registry: string;
   /** Miniflare's options, such as `kvNamespaces`, each with its bindings by name. */
@@ -56,7 +57,7 @@ export interface GivenBindings {
 const DEPLOYED = ["CLUSTER_KEY", "API_TOKENS", "SHARD", "HUB", "METER", "VERSION", "MERIDIAN_CONTROL_HOST"];
 const LOCAL = /^(?:MERIDIAN_|PEER_|GEO$)/;
 
-/** `environment`: that of the launcher's process. */
+/** `environment` has the launcher's environment variables. */
 export function givenBindings(
   config: Config,
   declared: DeclaredBindings,

@@ -47,7 +47,7 @@ export class OwnLines {
     this.#said = new Repetition();
   }
 
-  /** A text of the runtime, with places in the source files instead of those in the script. */
+  /** Replaces positions in the bundled script (`worker.js:LINE:COLUMN`) with those in the source files. */
   withSourcePlaces(text: string): string {
     return text.replaceAll(IN_SCRIPT, (place, line, column) => this.#placeOf(line, column) ?? place);
   }
