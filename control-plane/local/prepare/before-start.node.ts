@@ -33,8 +33,8 @@ export async function clearLeftovers(folder: StateFolder, onEvent: (event: Launc
 export type Leftovers = "none" | "ended";
 
 /**
- * Reserves every port. Throws `CannotLaunch` for the first unavailable one. After stopping leftovers it waits for their
- * ports.
+ * Reserves every port. Throws `PortInUse` for the first unavailable one. If leftover processes were just stopped, it
+ * waits for their ports.
  */
 export async function holdPorts(
   held: HeldPorts,

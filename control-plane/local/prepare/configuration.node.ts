@@ -41,7 +41,10 @@ export type LoadedConfig =
     }
   | Unusable;
 
-/** What the file at this absolute path contains, not yet validated. Every command reads through this. Never rejects. */
+/**
+ * Reads the configuration at this absolute path, without validating it. Every command reads through this. Never
+ * rejects.
+ */
 export async function readConfiguration(
   file: string,
 ): Promise<{ readonly kind: "read"; readonly content: unknown; readonly repeated: readonly string[] } | Unusable> {
@@ -70,7 +73,7 @@ export async function loadConfiguration(path: string): Promise<LoadedConfig> {
   return { kind: "loaded", config, input: read.content as ConfigInput, repeated: read.repeated };
 }
 
-/** What the user should change in a configuration that loads: forms of earlier releases, and settings without effect. */
+/** Returns warnings about a valid configuration: outdated forms, excessive size, and settings without effect. */
 export function noticesOf({ config, input, repeated }: Extract<LoadedConfig, { kind: "loaded" }>): readonly string[] {
   const tooLarge = whyTooLarge(config);
   const size = tooLarge === undefined ? [] : [`this configuration cannot be applied or rolled back to: ${tooLarge}`];
@@ -85,8 +88,8 @@ export function withoutEffect(config: Config, repeated: readonly string[]): read
 }
 
 /**
- * The lines for a file's errors. One mistake in a generated list is an error in each item, so only the first are
- * listed.
+ * Formats a file's validation errors. One mistake in a generated list is an error in each item, so only the first few
+ * are listed.
  */
 export function invalidFile(file: string, errors: readonly ConfigError[]): Unusable {
   const more = errors.length - LIMITS.problemErrors;

@@ -37,8 +37,8 @@ export function effectiveConfig(config: Config, settings: RunSettings): Config {
 }
 
 /**
- * Adapts a file's routes and origins to a run's regions and addresses. `addresses` are the origins' URLs in the file
- * when the run started. An origin whose URL has been edited since then keeps it, in spite of `--origin`.
+ * Adapts a file's routes and origins to a run's regions and addresses. `--origin` does not override an origin whose URL
+ * was edited after the start, that is, differs from the one in `addresses`.
  */
 export function effectiveSettings(file: Changeable, settings: RunSettings & Partial<StartedFrom>): Changeable {
   const takesPart = (region: RegionId): boolean => settings.regions.includes(region);
@@ -48,7 +48,7 @@ export function effectiveSettings(file: Changeable, settings: RunSettings & Part
   };
 }
 
-/** All ports of a run, under every name of this machine, are aliases of one site: the front door's. */
+/** Returns aliases that make the front door's and the edges' ports one site, under every name of localhost. */
 function localAliases(frontDoor: number): Config["aliases"] {
   const { edges } = portPlan(frontDoor);
   const ports = [frontDoor, ...Object.values(edges)];

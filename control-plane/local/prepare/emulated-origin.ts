@@ -1,6 +1,6 @@
-// Where the local run puts an origin: at its `place`, or else at its shield. The links to the origin, the way to it
-// without the CDN and the note of `meridian latency` all follow this. An origin without any place would be next door to
-// every visitor, and no CDN could be faster than that.
+// Decides where the local run locates an origin: at its `place`, or else at its shield. The emulated distances to it,
+// with or without the CDN, and the note of `meridian latency` use this location. Without one, an origin would be next
+// door to every visitor, and no CDN could be faster.
 
 import type { Coordinates, RegionId } from "../../../config/runtime/geo/regions.ts";
 import { configuredShields, regionPlace, regionsOf } from "../../../config/schema/places.ts";

@@ -75,8 +75,8 @@ const FREE = { first: 28_000, count: 4_000 } as const;
 
 /**
  * Reserves a free port that a stopped region can use again when it is restarted. `taken` prevents the same port from
- * being returned twice. The search begins at the offset `from` in the range `FREE`. Runs with different offsets do not
- * take the ports of each other's stopped regions.
+ * being returned twice. The search begins at the offset `from` in the range `FREE`. Runs whose offsets are far enough
+ * apart do not take the ports of each other's stopped regions.
  */
 export async function holdFreePort(
   held: HeldPorts,

@@ -8,9 +8,8 @@ export const DEFAULT_FRONT_DOOR = 8787;
 export const FRONT_DOOR_RANGE = { min: 1025, max: 65_535 - 14 - REGION_IDS.length } as const;
 
 /**
- * The blocks of ports for tests; each run takes one. The range for ports between regions (free-ports.node.ts) has room
- * for equally many, and a run's offset in it follows from its front door. So runs in different blocks never want the
- * same port.
+ * The blocks of ports for tests, one for each run. Runs in different blocks also get different internal ports
+ * (free-ports.node.ts): that range is equally large, and a run's offset in it follows from its front door.
  */
 export const TEST_BLOCKS = { first: 12_001, ports: 40, count: 100 } as const;
 

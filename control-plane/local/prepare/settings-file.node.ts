@@ -72,7 +72,7 @@ export async function readSettingsFile(
   return { kind: "settings", settings, isWhole, fixed: Object.fromEntries(decided), notices };
 }
 
-/** A file's settings that no version can change, by name. Each list is absent if it is empty. */
+/** The names of a file's settings that `config apply` cannot change. Each list is absent if it is empty. */
 export interface Unapplied {
   /** The settings that differ from the running CDN's. */
   readonly needsDeployment?: readonly string[];
