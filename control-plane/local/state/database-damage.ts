@@ -2,15 +2,15 @@
 // aside: they contain nothing that was promised. A hub's log differs, since it contains acknowledged purges. **Decided:
 // a damaged log is replaced only while another hub has its events.** An acknowledged purge is in two hubs' logs, so one
 // of several logs may be lost: its hub starts a new log under a new identity and copies the events from the others. The
-// only log, or two of them, may be all that is left of a receipt: then the start is refused, and the user decides.
-// Nothing stale would be served either way, since every cache starts empty.
+// only log, or two of them, may be all that is left of a receipt: then the start is refused, and the user decides. Disk
+// caches survive, but no complete purge is undone: a hub with a new log gets it from the others, or purges everything
+// (control-plane/hub/peers/joining.ts).
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 
 /** An unusable database file, or a file in place of a folder of databases. */
 export interface DamagedDatabase {
   readonly region: RegionId;
-  /** The file's path, and whether it is a hub's log. */
   readonly file: string;
   readonly holds: "hub-log" | "other";
   readonly detail: string;
@@ -20,7 +20,10 @@ export type DatabasePlan =
   | { readonly kind: "move-aside"; readonly notices: readonly string[] }
   | { readonly kind: "refuse"; readonly lines: readonly string[] };
 
-/** What to do about `damaged`, if `soundLogs` of this run's hub logs are undamaged. */
+/**
+ * Decides whether to move the `damaged` databases aside or refuse the start. `soundLogs` counts the run's undamaged hub
+ * logs.
+ */
 export function planForDatabases(damaged: readonly DamagedDatabase[], soundLogs: number): DatabasePlan {
   const logs = damaged.filter(({ holds }) => holds === "hub-log");
   if (logs.length > 1 || (logs.length === 1 && soundLogs === 0)) {
@@ -38,7 +41,7 @@ export function planForDatabases(damaged: readonly DamagedDatabase[], soundLogs:
   return { kind: "move-aside", notices: damaged.map(noticeOf) };
 }
 
-/** What to move away to start a new log: the database's folder, or the file in place of a folder. */
+/** The path to move away to start a new log: the database's folder, or the file in place of a folder. */
 const folderOf = (file: string): string => (file.endsWith(".sqlite") ? file.slice(0, file.lastIndexOf("/")) : file);
 
 function noticeOf({ region, file, holds, detail }: DamagedDatabase): string {

@@ -8,7 +8,10 @@ import { FIRST_FORMAT, planMigration, type StoredFormat } from "../../../config/
 import { readTextLeniently } from "../../input/read-text.node.ts";
 import { CannotLaunch } from "./cannot-launch.ts";
 
-/** Files have no transactions: a migration must be repeatable, and remove a file only once its successor is whole. */
+/**
+ * The state folder's migrations. Files have no transactions, so each must be repeatable, and remove a file only once
+ * its replacement is complete.
+ */
 export type FolderFormat = StoredFormat<(folder: string) => Promise<void>>;
 
 const FOLDER_FORMAT: FolderFormat = { name: "the state folder", migrations: [] };

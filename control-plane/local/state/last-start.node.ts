@@ -20,7 +20,7 @@ export type LastStart = z.output<typeof schema>;
 
 const fileIn = (folder: string): string => join(folder, "last-start.json");
 
-/** Undefined at the first start, and after a release that wrote no record. */
+/** Reads the record of the previous start. Undefined if it is missing or damaged, as at the first start. */
 export const readLastStart = (folder: string): LastStart | undefined =>
   existsSync(fileIn(folder)) ? schema.safeParse(parseJson(readTextLeniently(fileIn(folder)))).data : undefined;
 

@@ -15,14 +15,14 @@ interface OpenLog {
 }
 
 /**
- * Opens a log for appending, readable by its owner only. A full one is replaced. Undefined if that fails. `written`: its
- * size once the caller's pending writes have ended.
+ * Opens a log for appending, readable by its owner only, and rotates it if it is full. Undefined on failure. `written`
+ * is its size including the caller's pending writes.
  */
 export function openLog(path: string, written = 0): OpenLog | undefined {
   try {
     const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
     const isFull = Math.max(size, written) >= LOG_BYTES;
-    // A log that is far beyond the size limit is deleted instead of rotated.
+    // A log this large was written without the size limit, so it is deleted instead of rotated.
     if (size > 2 * LOG_BYTES) rmSync(path);
     else if (isFull) renameSync(path, path.replace(/(\.log)?$/, ".1$1"));
     return { descriptor: openSync(path, "a", 0o600), size: isFull ? 0 : size };

@@ -24,7 +24,7 @@ const FORMATS: Readonly<Record<string, DatabaseFormat>> = {
   "meridian-Meter": METER_DATABASE,
   "meridian-Shard": SHARD_DATABASE,
 };
-/** The folders of a region's state, and what each contains. */
+/** The folders of a region's state, and whether each contains the hub's log. */
 const FOLDERS = [
   { name: "", holds: "hub-log" },
   { name: "do", holds: "hub-log" },

@@ -37,7 +37,10 @@ export interface RunRecord {
   readonly control: string;
   /** The way to the origin without the CDN, for measurements. Absent until the run is ready. */
   readonly direct?: string;
-  /** The origin behind `direct`, if distances are emulated, and the region in which it is assumed for lack of a `place`. */
+  /**
+   * The origin that `direct` leads to; only set if distances are emulated. `assumedIn` is its region if it has no
+   * `place`.
+   */
   readonly distantOrigin?: { readonly hostname: string; readonly assumedIn?: RegionId };
   /** The launcher's own endpoint (admin.node.ts), which requires the admin token. Absent until the run is ready. */
   readonly admin?: string;
@@ -56,7 +59,7 @@ export interface RegionRecord {
   readonly control: string;
   /** Absent while the region is stopped or still starting. */
   readonly pid?: number;
-  /** A text that identifies its runtime by the command line. */
+  /** A part of the runtime's command line that identifies its process. */
   readonly sign?: string;
 }
 

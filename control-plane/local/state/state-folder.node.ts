@@ -170,7 +170,9 @@ export class StateFolder {
     }
   }
 
-  /** A file as `check` finds it; undefined if there is none. Throws `CannotLaunch` for one that cannot be read. */
+  /**
+   * Reads a file and validates it with `check`; undefined if it is missing. Throws `CannotLaunch` if it is unreadable.
+   */
   async #read<Value>(
     name: string,
     check: (text: string) => CheckedFile<Value>,
