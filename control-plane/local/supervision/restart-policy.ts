@@ -62,6 +62,6 @@ function afterLoss(state: Supervision, now: Millis): Supervision {
   return { kind: "waiting", losses, pause: pauseAfter(losses) };
 }
 
-/** The pause before the restart after so many losses in a row: it doubles up to a limit. */
+/** The pause before a restart, after `losses` exits in a row. It doubles up to a limit. */
 const pauseAfter = (losses: number): Millis =>
   millis(Math.min(RESTART_PAUSE_MILLIS * 2 ** (losses - 1), RESTART_PAUSE_MAX_MILLIS));

@@ -6,7 +6,7 @@ import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Waits } from "../../../config/runtime/time/waits.ts";
 
 export interface WaitsPorts {
-  /** The timeout mode, if the regions' script has a fixed one, as in tests. The regions then get no messages. */
+  /** The timeout mode, if the regions' script has a fixed one, as in tests. No mode is then sent to the regions. */
   readonly fixed: Waits | undefined;
   /** Whether a region is down, or a fault has been caused in a region or a link. */
   readonly hasFault: () => boolean;
