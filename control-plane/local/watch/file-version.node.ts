@@ -28,7 +28,9 @@ export interface SavedSettings {
   readonly savedAt: number;
 }
 
-/** The paths of the settings that a save has changed, or why it has changed none. */
+/**
+ * The result of applying a saved file: the changed settings' paths, or `outranked` if a newer version stays in effect.
+ */
 export type SaveOutcome =
   | { readonly kind: "applied"; readonly paths: readonly string[] }
   | { readonly kind: "outranked"; readonly text: string };

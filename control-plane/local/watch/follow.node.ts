@@ -29,7 +29,7 @@ import { LOOK_MILLIS, type Stamps, stamp, WatchedFiles } from "../sources/stamps
 import { bundleSource } from "../sources/worker-source.node.ts";
 import { applySaved, changesText } from "./file-version.node.ts";
 
-/** The files of a run, as they were when it read them. */
+/** The files to watch, with their `stat` values from when the run read them. */
 export interface Followed {
   readonly configFile: string;
   readonly config: Stamps;
@@ -38,7 +38,7 @@ export interface Followed {
   readonly optionsFor: (source: UsableSource, file: string, before: Plan) => LaunchOptions;
 }
 
-/** The routes and origins of a plan, as a version has them. */
+/** A plan's routes and origins, in the form that `config apply` stores as a version. */
 export const settingsOf = (plan: Plan): WrittenSettings => writtenInRun(plan) ?? settingsIn(plan.config);
 
 export class Follower {
