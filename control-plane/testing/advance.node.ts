@@ -1,11 +1,13 @@
 // Lets time pass for a whole run for tests, without waiting: every region's clock jumps ahead, and runs on from there.
 // - Everything in the CDN follows: lifetimes and `Age`, purges' waits and settle times, breakers, rate limits, and the
-//   expiry of tokens, JWTs and signed URLs. A region that is down gets the time when it starts. A `clock:` fault adds to it.
+//   expiry of tokens, JWTs and signed URLs. A region that is down gets the time when it starts. A `clock:` fault adds
+//   to it.
 // - The clocks of the test and of its origins stay. A new response is fresh for its whole `max-age`, or from its `Date`
 //   to its `Expires`. But a JWT or signed URL that the test makes afterwards needs an expiry beyond the advance.
-// - It first waits for the fills under way, for ten seconds at most. One that lasts longer has then taken the whole time,
-//   and may time out. A frozen region is waited for until it continues.
-// - From the first advance on, the regions accept each other's signatures at any age (edge/local/advanced-clock.worker.ts).
+// - It first waits for the fills under way, for ten seconds at most. A fill that lasts longer seems to have taken the
+//   whole advance, and may time out. A frozen region is waited for until it continues.
+// - From the first advance on, the regions accept each other's signatures at any age
+//   (edge/local/advanced-clock.worker.ts).
 
 import { createHmac } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -29,7 +31,7 @@ const MAX_SECONDS = 100 * 365 * 86_400;
  */
 export async function advance(cluster: Cluster, seconds: number): Promise<void> {
   const regions = cluster.regions().map(({ region }) => region);
-  // A region's process reads these at each start.
+  // The offset goes into the regions' bindings, so that a restarted process has it too.
   const bindings = regions.map((region): Record<string, string> => cluster.region(region).options.bindings);
   const advanced = (): number => Number(bindings[0]?.[ADVANCED_BINDING] ?? 0);
   if (typeof seconds !== "number" || !(seconds >= 0))
@@ -37,7 +39,7 @@ export async function advance(cluster: Cluster, seconds: number): Promise<void> 
   if (advanced() / 1_000 + seconds > MAX_SECONDS)
     throw new Error(`advance(${seconds}) would put the CDN more than 100 years ahead. It takes seconds.`);
   const quietUntil = performance.now() + QUIET_MILLIS;
-  // The first round changes no clock. It waits for fills in all regions, and prepares each for peers that are ahead.
+  // The first round changes no clock. It waits for fills, and prepares each region for others whose clocks are ahead.
   for (const step of [0, Math.round(seconds * 1_000)]) {
     const to = `${advanced() + step}`;
     for (const own of bindings) own[ADVANCED_BINDING] = to;

@@ -53,7 +53,10 @@ export function urlOf(method: string, given: unknown, base: string): URL {
   throw wrongArgument(method, 'a path such as "/tea" or a URL such as "https://www.example.com/tea"', given);
 }
 
-/** Validates an object of options against the `known` names. Throws a `TypeError` if it is invalid. */
+/**
+ * Validates an object of options against the `known` names, of which the first is the example in errors. Throws a
+ * `TypeError` if it is invalid.
+ */
 export function optionsOf<Options extends object>(
   method: string,
   given: Options | undefined,

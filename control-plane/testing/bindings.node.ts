@@ -9,7 +9,7 @@ type Methods = Readonly<Record<string, (...args: unknown[]) => unknown>>;
 
 /**
  * The synchronous methods of each type of binding, such as D1's `prepare`. Their calls are recorded, and sent to the
- * runtime with the next asynchronous call.
+ * runtime with the asynchronous call that follows them or takes their result.
  */
 const BUILDERS: Readonly<Record<string, readonly string[]>> = {
   d1: ["prepare", "bind", "withSession"],

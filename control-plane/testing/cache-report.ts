@@ -26,7 +26,7 @@ export interface CacheReport {
   readonly whyPrimary?: string;
 }
 
-/** A response's headers, as far as they are read here. */
+/** The part of `Headers` that this file needs. */
 interface Readable {
   get(name: string): string | null;
 }

@@ -93,7 +93,7 @@ export interface ScheduledOptions {
 // biome-ignore lint/suspicious/noExplicitAny: without the project's own `Env`, any binding may have any method
 type AnyBindings = Readonly<Record<string, any>>;
 
-/** A running CDN. Its own requests keep no cookies. */
+/** A running CDN. Its `fetch` and `cached` keep no cookies; use `visitor()` for that. */
 export interface Cdn<Env = AnyBindings> extends Visitor, AsyncDisposable {
   /** The CDN's address, for a browser or another client. */
   readonly url: string;
@@ -193,7 +193,7 @@ const asciiJson = (value: object): string =>
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
 
-/** What a visitor keeps between its requests. */
+/** A simulated visitor's options and cookies. */
 interface Person extends VisitorOptions {
   readonly jar: CookieJar;
   /** How far the CDN had been advanced when the jar was last used. */

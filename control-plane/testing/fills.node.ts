@@ -18,7 +18,7 @@ export async function settle(cluster: Cluster, timeoutMillis = Number.POSITIVE_I
     const { pid, options } = cluster.region(region);
     if (pid === undefined) return false;
     const response = await fetch(`http://127.0.0.1:${options.ports.control}${FILLS_PATH}`).catch(() => undefined);
-    // Its process has just ended, which the next round shows.
+    // The region's process has just ended. Count it as busy until the next round sees that it is down.
     if (response === undefined) return true;
     const count = await response.text();
     if (!response.ok) throw new Error(`region ${region} does not count its fills: it needs the script for tests`);

@@ -32,12 +32,10 @@ export interface CdnOptions {
   readonly env?: Readonly<Record<string, unknown>> | undefined;
 }
 
-/** The options as the launcher gets them. */
 export interface RunOptions extends CdnOptions {
   readonly origin?: string | Readonly<Record<string, string>> | undefined;
 }
 
-/** What a run tells its test when it has started. */
 export interface Started extends RunAddresses {
   /** The types of the binding server's bindings, by name. */
   readonly bindings: Readonly<Record<string, string>>;
@@ -54,7 +52,6 @@ export interface OriginRequest {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** Where a run listens. */
 export interface RunAddresses extends Control {
   readonly url: string;
 }
@@ -75,7 +72,7 @@ export type Question =
   /** Purges only if a region is lost (missed-purges.node.ts). Otherwise the test's process sends the purge itself. */
   | { readonly kind: "purge-in-outage"; readonly request: Omit<PurgeRequest, "dryRun"> };
 
-/** The result of each question. */
+/** The launcher's result for each kind of `Question`. */
 export interface Results {
   readonly reserve: Control;
   readonly start: Started;

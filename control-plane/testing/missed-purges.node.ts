@@ -19,7 +19,7 @@ const clientOf = ({ control, token }: Cluster): MeridianClient => new MeridianCl
 
 /**
  * Purges, and waits until all regions but the `lost` ones have applied it. Rejects if too few are left to accept it.
- * Undefined, without a purge, if the usual way is right: no region is lost, or the test names the state to wait for.
+ * Returns undefined and purges nothing if no region is lost, or the request sets `wait`.
  */
 export async function purgeWithout(
   cluster: Cluster,
@@ -44,7 +44,7 @@ export async function purgeWithout(
   return clientOf(cluster).purge({ ...request, ...(refill !== undefined && { refill }), wait: "accepted" });
 }
 
-/** Lets `mend` bring back one of the `lost` regions, and waits until that has the purges of the others. */
+/** Calls `mend` to bring back the region `returning`, and waits until it has the purges that it missed. */
 export async function catchUp(
   cluster: Cluster,
   returning: string,
@@ -54,7 +54,7 @@ export async function catchUp(
   const witness = cluster.regions().find(({ region, pid }) => pid !== undefined && !lost.includes(region));
   await mend();
   if (witness === undefined) return;
-  // A region gets each hub's purges in their order, so the newest ones stand for all.
+  // A region gets each hub's purges in order, so checking the newest 100 is enough.
   const url = `http://127.0.0.1:${cluster.region(witness.region).options.ports.control}/v1/purges?limit=100`;
   const response = await fetch(url, { headers: { authorization: `Bearer ${cluster.token}` } });
   if (!response.ok) throw new Error(`Region ${witness.region} does not list its purges: ${await response.text()}`);

@@ -15,7 +15,7 @@ const LOSE_PURGES: readonly string[] = ["kill", "disk-full"];
 const kindOf = (name: string): string => name.replace(/:.*/s, "");
 const USABLE = Object.keys(FAULT_KINDS).filter((usage) => !NEED_TIMEOUTS.includes(kindOf(usage)));
 
-/** The region that stores no purge during a fault, if any. */
+/** The region that cannot store purges during the fault `name`, if any. */
 const lostBy = (name: string): string[] => (LOSE_PURGES.includes(kindOf(name)) ? name.split(":").slice(1) : []);
 
 /** The links and processes that a fault acts on, as paths of the launcher's endpoint. */

@@ -37,8 +37,8 @@ export async function send(door: string, request: Request): Promise<Response> {
     // Browsers request ranges without an encoding (Fetch Standard, "HTTP-network-or-cache fetch").
     ...(request.headers.has("range") && { "accept-encoding": "identity" }),
     ...(body !== undefined && { "content-length": body.byteLength }),
-    // A request for the door's own address claims no scheme: that address has no https, so a route must not redirect to
-    // it.
+    // A request for the front door's own address claims no scheme. Otherwise a route might redirect it to https, which
+    // that address lacks.
     ...(origin !== door && { [SCHEME_HEADER]: protocol.slice(0, -1) }),
     host,
     ...Object.fromEntries(request.headers),

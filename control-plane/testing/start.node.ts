@@ -31,7 +31,10 @@ export interface TestRun {
 /** The ports that `reserveControl` has claimed, whose control address the test's site already knows. */
 let reserved: PortPlan | undefined;
 
-/** The control API's address and token in the run that this process starts later. Rejects like `startForTests`. */
+/**
+ * Reserves the control API's address and token for the run that this process starts later. Rejects like
+ * `startForTests`.
+ */
 export async function reserveControl(options: RunOptions, stateFolder: string): Promise<Control> {
   const problem = problemOf(options);
   if (problem !== undefined) throw new Error(problem);
@@ -104,7 +107,10 @@ function withAddresses(config: Config, addresses: Readonly<Record<string, string
   return { ...config, origins: { ...config.origins, ...Object.fromEntries(moved) } };
 }
 
-/** A project without a configuration gets the default settings for its `origin`, or else the example shop. */
+/**
+ * Loads the test's configuration. A project without one gets default settings for its `origin`, or else the example
+ * shop.
+ */
 async function configurationFor({
   config,
   origin,
