@@ -20,7 +20,8 @@ const API_BUCKETS = 1_024;
 export const API_SCOPE_BURST = 20_000;
 export const API_SCOPES_PER_SECOND = 500;
 /**
- * The most scopes of one token whose `settleSeconds` may run at once: a quarter of what a shard tracks individually.
+ * The most scopes that one token may have within their `settleSeconds` (the origin's time to catch up after a purge). A
+ * shard can track four times as many.
  */
 export const API_SETTLE_WINDOWS = 8_192;
 

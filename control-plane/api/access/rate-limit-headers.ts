@@ -22,7 +22,7 @@ export function rateLimitHeaders(limits: readonly AppliedLimit[]): Readonly<Reco
     return `"${name}";q=${quota};w=${Math.ceil(rate.burst / rate.perSecond)}`;
   });
   const states = limits.map(({ name, rate, bucket, cost = 1 }) => {
-    // Tolerates rounding errors as the bucket does, so that the header reports all that it would grant.
+    // The 1e-6 absorbs floating-point errors, as in the bucket, so that the header does not understate what is left.
     const left = Math.floor(bucket.left / cost + 1e-6);
     return `"${name}";r=${left};t=${Math.ceil((rate.burst - bucket.left) / rate.perSecond)}`;
   });
