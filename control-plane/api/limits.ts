@@ -4,8 +4,8 @@ export const API_LIMITS = {
   /** How long the API waits for a hub, beyond the command's own wait, before it tries another region's. */
   hubResponseMillis: 5_000,
   /**
-   * How long the response to a purge by tag may wait for the meters, to warn if no response ever had a tag: a round
-   * trip to the farthest region. The purge itself does not wait.
+   * A purge by tag gets a warning if the meters have never seen a tag. This is how long its response may wait for them:
+   * a round trip to the farthest region. The purge itself does not wait.
    */
   tagWarningMillis: 400,
   /**

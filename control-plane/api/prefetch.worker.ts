@@ -19,8 +19,8 @@ import { type Call, type Mount, mount, problemResponse } from "./route.worker.ts
 import { ROUTES } from "./routes.ts";
 
 /**
- * The most URLs that a prefetch fetches at once. A Worker can await only six responses at a time, and clients have
- * priority.
+ * The most fetches that a prefetch runs at once. A Worker can await only six responses at a time, and visitors'
+ * requests have priority.
  */
 export const PREFETCH_CONCURRENCY = 4;
 

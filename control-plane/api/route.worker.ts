@@ -106,7 +106,7 @@ export const problemResponse = (what: ApiProblem, headers: Readonly<Record<strin
     headers: { ...headers, "content-type": "application/problem+json" },
   });
 
-/** A JSON response; the schema's type checks what goes into it. */
+/** A JSON response. The schema serves only to type-check `body`. */
 export const jsonResponse = <Schema extends z.ZodType>(
   _schema: Schema,
   body: z.input<Schema>,

@@ -53,7 +53,7 @@ function membersText(
 ): string {
   const inner = `${indent}  `;
   const lines = Object.entries(properties).map(([name, schema]) => {
-    // JSON leaves members out that are undefined, so callers may pass that.
+    // An optional member also accepts `undefined`, because JSON omits such members.
     const [mark, also] = required.has(name) ? ["", ""] : ["?", " | undefined"];
     return `${commentOf(schema, inner)}${inner}readonly ${name}${mark}: ${typeText(schema, inner)}${also};\n`;
   });
@@ -65,7 +65,7 @@ function commentOf(schema: JsonSchema, indent: string): string {
   return text === "" ? "" : `${indent}/** ${text.replaceAll("*/", "*\\/")} */\n`;
 }
 
-/** A value's bounds and default, in words. Zod gives every integer the bounds of exact numbers, which say nothing. */
+/** A value's bounds and default, in words. The safe-integer maximum, which Zod gives every integer, is omitted. */
 export function constraintsOf(schema: JsonSchema): string {
   const { minimum, maximum, maxItems, maxLength, default: otherwise } = schema;
   const max = maximum === Number.MAX_SAFE_INTEGER ? undefined : maximum;
