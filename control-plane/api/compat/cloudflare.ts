@@ -47,7 +47,10 @@ export function readCloudflarePurge(text: string, severity: "soft" | "hard", ali
   );
 }
 
-/** Cloudflare's prefixes have no scheme and cover both; an explicit scheme is preserved. */
+/**
+ * Turns the prefix `host/path` into `//host/path`, which covers both schemes, as at Cloudflare. An explicit scheme is
+ * kept.
+ */
 const withoutScheme = (prefix: string): string =>
   /^(?:[a-z][a-z0-9+.-]*:)?\/\//i.test(prefix) ? prefix : `//${prefix}`;
 
@@ -125,6 +128,6 @@ const ERROR_CODES: Partial<Record<ProblemCode, { readonly status: number; readon
 const statusAndCodeOf = ({ code, status }: ApiProblem): { readonly status: number; readonly code: number } =>
   ERROR_CODES[code] ?? { status, code: status };
 
-/** Translates a JSON pointer into our purge body to Cloudflare's member names. */
+/** Rewrites an error's JSON pointer with Cloudflare's member names: `/urls/3` becomes `/files/3`. */
 const cloudflarePointer = (pointer: string): string =>
   pointer.replace(/^\/urls\b/, "/files").replace(/^\/everything\b/, "/purge_everything");

@@ -22,8 +22,8 @@ const NO_URL = "send JSON to POST /v1/purges; this path is Fastly's, and needs a
 const keysSchema = z.strictObject({ surrogate_keys: z.array(z.string()).optional() });
 
 /**
- * Reads a call. A purge of everything is always hard, as with Fastly. Problems: malformed-body, too-many-scopes,
- * invalid-body.
+ * Parses one of Fastly's purge calls. A purge of everything is always hard, as with Fastly. Problems: malformed-body,
+ * too-many-scopes, invalid-body.
  */
 export function readFastlyPurge(call: FastlyPurge, soft: boolean, aliases: Config["aliases"]): PurgeBody {
   switch (call.kind) {
@@ -77,6 +77,9 @@ export function fastlyProblem(what: ApiProblem): {
   return { status, response: { msg: what.title, detail, code: what.code } };
 }
 
-/** Turns an error's pointer `/tags/3` into `surrogate key 3: `. Other calls have only one target, and get no prefix. */
+/**
+ * Turns an error's pointer `/tags/3` into `surrogate key 3: `. Other pointers give no prefix, because their calls have
+ * only one target.
+ */
 const errorPrefix = (pointer: string): string =>
   pointer.replace(/^\/tags\/(\d+)$/, "surrogate key $1: ").replace(/^\/.*$/, "");
