@@ -45,7 +45,8 @@ export async function advisedTops(ports: ControlPorts, token: TokenRecord, about
     callHubs<ReceiptPage>(ports, ports.ownRegion, { path: `/purges?limit=${TELLING_PURGES}&scopes=none` }),
   ]);
   const routes = config?.routes ?? [];
-  // Purges by the requester's token count as manual, and those by a route follow single writes or edits.
+  // Whether a purge came from a program such as a CMS. The requester's own purges count as manual, and a route's
+  // (`route:`) are only for single writes or edits.
   const isOfProgram = ({ by }: { readonly by: string }): boolean => by !== token.name && !by.startsWith("route:");
   const isPurged = purges.kind === "response" && purges.body.purges.some(isOfProgram);
   const evidence = trafficEvidence(tops, { routes, isPurged, now: ports.now() });

@@ -1,5 +1,6 @@
-// What `status` and the dashboard say of the bytes that Meridian and the origin have sent. Bodies are counted by their
-// announced length. A sum that leaves some out is never shown as exact, because it would overstate what the cache saves.
+// The sentences in `meridian status` and the dashboard about the bytes that Meridian and the origin have sent. Bodies
+// are counted by their announced length. A sum that leaves some out is never shown as exact, because it would overstate
+// what the cache saves.
 
 import { formatPlural } from "../../../config/runtime/text/wording.ts";
 

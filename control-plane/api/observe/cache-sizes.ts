@@ -15,8 +15,8 @@ const MIN_FRESH_SHARE = 0.1;
 /** A cache that is this full is listed even if it has evicted nothing. */
 const NEARLY_FULL = 0.9;
 /**
- * Raising `memoryMiB` to its maximum is advised only if that adds this much capacity. The default is only 2.5 MiB
- * smaller, and up to 9 MiB go to other uses at either setting.
+ * Raising `memoryMiB` to its maximum is advised only if that adds this much capacity. The default must not qualify: it
+ * is 2.5 MiB below the maximum, and lends up to 9 MiB to other uses, as the maximum would.
  */
 const MIN_MEMORY_GAIN = 12 * MiB;
 
@@ -92,8 +92,8 @@ export function notableCaches(all: readonly CacheRow[]): NotableCaches {
 }
 
 /**
- * Whether raising `memoryMiB` is worthwhile. All regions share the setting, so the largest capacity is compared: it has
- * lost least to other uses.
+ * Whether raising `memoryMiB` is worthwhile. All regions share the setting, so this checks the largest reported
+ * capacity, from which other uses have borrowed the least memory.
  */
 function canMemoryGrow(rows: readonly CacheRow[]): boolean {
   const capacities = rows.flatMap(({ cache, fill }) => (cache === "memory" && fill ? fill.capacityBytes : []));

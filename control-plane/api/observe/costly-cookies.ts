@@ -70,8 +70,8 @@ export function costlyCookies(tops: Tops, routes: readonly Route[]): CostlyCooki
 
 /**
  * Lists the cookies that were seen to change a page, and that their route's settings do not name. A differing page is
- * blamed on all of the visitor's cookies. So a cookie that has also got the shared page is left out if another, which
- * never has, differed at least as often.
+ * blamed on all of the visitor's cookies, even innocent ones. So a cookie that sometimes got the shared page is left
+ * out if another cookie never did, and was blamed at least as often.
  */
 export function changingCookies(tops: Tops, routes: readonly Route[]): CostlyCookie[] {
   const always = costlyCookies(tops, []).filter(({ same }) => same === 0);
@@ -109,7 +109,8 @@ function countsOf(sum: (what: CookieCount) => number): CookieCounts {
     same: Math.round(sum("same")),
     different: lasting(sum("different")),
     unknown: Math.round(sum("unknown")),
-    // A cookie value that is known to change the page counts under both `cookie` and `different`.
+    // Subtracts `different`, because a cookie value that is known to change the page misses with the cause `cookie`,
+    // but is still compared.
     notCompared: lasting(sum("cookie") - sum("different")),
     asLogin: lasting(sum("bypass-cookie")),
   };

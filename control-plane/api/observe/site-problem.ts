@@ -22,8 +22,8 @@ const WINDOW_MILLIS = 900_000;
  */
 const PROBE = /\.(?!html?\??$)/;
 /**
- * Matches top-level paths that were masked for looking random, as scanners' invented names do. Masked paths in a folder
- * are more likely products.
+ * Matches top-level paths that are masked because they look random: scanners invent such names, and all share one row.
+ * Masked paths in a folder are more likely products.
  */
 const MADE_UP = new RegExp(`^/${MASK}[^/]*$`);
 
@@ -32,7 +32,10 @@ export interface SitePaths {
   readonly paths: readonly (readonly [url: string, counts: TopCounts])[];
   /** The sites that the configuration names. */
   readonly configured: readonly string[];
-  /** The ratio of all successful requests to those in `paths`, which omits a large site's rare URLs. At least 1. */
+  /**
+   * A factor that scales up the successful requests in `paths` to the total, because `paths` omits a large site's rare
+   * URLs. At least 1.
+   */
   readonly servedPerListed: number;
 }
 
@@ -51,7 +54,9 @@ export const failuresOf = (counted: { readonly errors: number; readonly clientEr
 interface Row extends NonNullable<TopCounts["latest"]> {
   readonly site: string;
   readonly path: string;
-  /** The URL's recent requests as of its latest response. `weight` is that count, decayed until now. */
+  /**
+   * The URL's requests in the minutes before its latest response. `weight` is that count, reduced for the time since.
+   */
   readonly recent: number;
   readonly weight: number;
   readonly failedInRow: number;
@@ -75,16 +80,16 @@ const errorsOf = ({ failedInRow, recent }: Row): number => Math.min(failedInRow,
 const isWorkingPage = ({ hasWorked, content }: Row): boolean => hasWorked && content === "page";
 const failsForAll = ({ status }: Row): boolean => !isRefusal(status);
 /**
- * The part of a URL's weight that counts as failed. A broken URL counts in full, but a refusal such as 403 counts only
- * for its own request.
+ * How many of a URL's recent requests count as failed. All do if the URL is broken, because it would fail its earlier
+ * visitors too. A refusal such as 403 counts only once.
  */
 const failedOf = (row: Row): number =>
   row.weight * (failsForAll(row) && row.failedInRow >= REPEATED ? 1 : Math.min(1, errorsOf(row) / row.recent));
 const servedOf = (row: Row): number => (row.failedInRow > 0 && failsForAll(row) ? 0 : row.weight - failedOf(row));
 
 /**
- * Discounts the refusals (such as 403) of a host's most refused client, unless the origin has refused the host's only
- * visitor.
+ * Returns a host's rows without the refusals (such as 403) of its most refused client, so that one client raises no
+ * alert. They stay if the origin has refused the host's only visitor.
  */
 function withoutOneClient(rows: readonly Row[]): readonly Row[] {
   const lone = rows.filter(({ status, refused }) => isRefusal(status) && hasOneAddress(refused));
@@ -112,7 +117,8 @@ function failingForVisitors(rows: readonly Row[], hasPages: boolean): Row[] {
   const failing = rows.filter(
     (row) => row.failedInRow > 0 && (failsForAll(row) || !hasPages || row.content === "page"),
   );
-  // Estimates how often a scanner has repeated its list: it requests `/admin` about as often as `/.env`.
+  // Estimates how often a scanner has repeated its list, from paths such as `/.env`. A path such as `/admin` that fails
+  // about as often is the scanner's too.
   const probes = failing.filter(({ path, hasWorked, content }) => !hasWorked && content !== "file" && PROBE.test(path));
   const rounds = probes.map(errorsOf).sort((a, b) => a - b)[Math.floor(probes.length / 2) - 1] ?? 0;
   const isVisited = (row: Row): boolean => !PROBE.test(row.path) && errorsOf(row) >= Math.max(REPEATED, 2 * rounds);
@@ -154,7 +160,7 @@ export function siteProblemOf(
       return { site, title: "Most requests fail", detail: describeResponse(worst) + more };
     }
     const first = isOwn ? failingFirstPage(rows) : undefined;
-    // If other hosts work and this one never has, its home page must fail repeatedly to be reported.
+    // If other hosts work and this one never has, one request proves nothing: its home page must fail repeatedly.
     if (first !== undefined && (working.size === 0 || working.has(site) || errorsOf(first) >= REPEATED))
       return { site, title: "The first page fails", detail: describeResponse(first) };
   }

@@ -98,7 +98,7 @@ export function readTailQuery(
   };
 }
 
-/** `bücher.example:80` as `xn--bcher-kva.example`; undefined if it is no host. */
+/** Normalizes a host: `bücher.example:80` becomes `xn--bcher-kva.example`. Undefined if the text is no host. */
 function spelledHost(text: string): string | undefined {
   const [, wildcard = "", name = ""] = /^(\*\.)?([^*/?#@\\\s]+)$/.exec(text) ?? [];
   const url = `http://${name}/`;
@@ -144,7 +144,7 @@ export const tailLineSchema = z
       outcome: z.string(),
       /** Where a hit was served: at the edge, at the edge once its shard had confirmed the copy, or in the region. */
       hitFrom: z.enum(HIT_SOURCES).optional(),
-      /** Why no store served the request, or why it was refused; in words. */
+      /** Why no cache served the request, or why it was refused, in words. */
       cause: z.string().optional(),
       route: z.string(),
       /** The time until the response's headers. */

@@ -161,8 +161,8 @@ const hostOf = ([name, counts]: readonly [string, TopCounts]): z.output<typeof h
 });
 
 /**
- * Whether a cause is one that hit ratios exclude, such as a rule's redirect or a refusal. This is only a label: the
- * edges count the excluded requests.
+ * Whether a cause is one that hit ratios exclude, such as a rule's redirect or a refusal. The result only labels the
+ * cause, and changes no ratio: the edges count excluded requests themselves.
  */
 const isExcludedCause = (cause: string): boolean =>
   ["redirect", "preflight", "max-forwards", "waiting-room"].includes(cause) || (errorText(cause)?.[0] ?? 500) < 500;

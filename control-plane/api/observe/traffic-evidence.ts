@@ -36,7 +36,8 @@ export function trafficEvidence(
     .slice(0, TRIED_MISSES)
     .flatMap(([name, { miss, requests, before, causes }]) => {
       if (miss === undefined) return [];
-      // Masking secrets can make different URLs look equal, so each counts as a variant of its own.
+      // URLs that look equal once their secrets are masked are still cached separately, so each counts as its own
+      // variant.
       const own = miss.url.includes(MASK) ? { ...miss, variant: name } : miss;
       return [{ miss: own, requests: requests + before, counted: requests, pages: causes }];
     });

@@ -250,7 +250,10 @@ function figuresOf(sample: MeterSample): TrafficResponse["total"] {
   };
 }
 
-/** Builds a row for each URL. A URL in `failures` gets one even if `paths` has dropped it or some of its requests. */
+/**
+ * Builds a row for each URL in the lists `paths` and `failures`. A failed URL gets one even if `paths`, which is
+ * bounded, has dropped it or undercounts it.
+ */
 function urlsOf({ paths = {}, failures = {} }: Traffic["tops"]): UrlTraffic[] {
   const rows = Object.entries({ ...failures, ...paths }).flatMap(([name, counts]): UrlTraffic[] => {
     const { requests, millis = 0, latest, clientErrors } = counts;

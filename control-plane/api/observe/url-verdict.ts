@@ -8,7 +8,7 @@ import { failuresOf } from "./site-problem.ts";
 import type { TrafficResponse } from "./traffic.ts";
 
 export interface UrlVerdict {
-  /** `good`: the next request in some region is a hit, or needs no cache. */
+  /** `good` if the URL is a hit in some region, or if the edge itself responds without an error. */
   readonly tone: "good" | "warn" | "bad";
   readonly sentence: string;
   /** General advice for the cause. Site-specific advice is in the explanation's `advice`. */
