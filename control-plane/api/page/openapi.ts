@@ -22,7 +22,10 @@ const OF_TOKENS = [
 
 type Members = Readonly<Record<string, JsonSchema>>;
 
-/** What a client sends (`input`) or receives (`output`): a member with a default is optional only for the sender. */
+/**
+ * Whether a schema is for a request (`input`) or a response (`output`). A member with a default is optional only in a
+ * request.
+ */
 type Direction = "input" | "output";
 
 /** Translates schemas, and collects those that have a name. */
@@ -83,7 +86,7 @@ function simplify(schema: z.core.JSONSchema.BaseSchema): void {
   if (schema.format === "date-time") delete schema.pattern;
 }
 
-/** The document. Throws if a schema cannot be written as JSON Schema. */
+/** Builds the OpenAPI document. Throws if a schema cannot be written as JSON Schema. */
 export function openApiDocument(routes: readonly ApiRoute[]): object {
   const components = new Components();
   const paths: Record<string, Record<string, object>> = {};

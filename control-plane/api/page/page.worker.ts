@@ -15,7 +15,10 @@ export function mountPage(on: Mount): void {
   );
 }
 
-/** Responds with one page, under a policy that allows only its own inline texts. `make` is called once. */
+/**
+ * Returns a handler that serves one page, with a Content-Security-Policy that allows only its own inline scripts and
+ * styles. `make` is called once.
+ */
 function pageHandler(make: () => string): () => Promise<Response> {
   let page: Promise<{ readonly html: string; readonly policy: string }> | undefined;
   return async () => {
