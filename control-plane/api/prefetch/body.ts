@@ -114,7 +114,7 @@ export function whyNotServed(config: Config, url: string, mode: "local" | "produ
   if (!servesAll) return `no route has the host ${host}`;
   // The local run's ports are known only from its aliases. Without any, every host is accepted.
   if (mode === "production" || sites.length === 0 || sites.some((site) => portOf(site) === port)) return undefined;
-  // The message names only a loopback host, because any other alias may belong to another client.
+  // The message suggests only a loopback host, because any other alias may be somebody else's site.
   const own = sites.findLast((site) => /^(?:127\.0\.0\.1|localhost):/.test(site));
   return `${host} is not a host of this run${own === undefined ? "" : `, which is ${own}`}: add it to a route's hosts or to the aliases`;
 }

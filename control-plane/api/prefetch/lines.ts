@@ -8,8 +8,8 @@ const region = z.enum(REGION_IDS);
 const count = z.int().min(0);
 
 /**
- * The unread rest of a sitemap or index, with `locations` entries. To continue, send a request with this `sitemap` and
- * `skip`.
+ * The part of a sitemap or index that a request did not reach: `locations` entries, after the first `skip`. To
+ * continue, send another request with this `sitemap` and `skip`.
  */
 const unreadSchema = z.object({ sitemap: z.string(), skip: count, locations: count });
 

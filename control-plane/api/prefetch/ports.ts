@@ -20,7 +20,7 @@ export interface Prefetch {
 
 export interface PrefetchPorts {
   warm(query: WarmQuery): Promise<Warmed>;
-  /** The text of a sitemap, decompressed if needed. Throws `InvalidSitemap` if it has none. */
+  /** The text of a sitemap, decompressed if needed. Throws `InvalidSitemap` if the body is not text. */
   textOf(content: Chunks): AsyncIterable<string>;
   /** Whether the token may request this URL. */
   mayRequest(url: string): boolean;

@@ -62,7 +62,7 @@ export class PrefetchRun {
   readonly result: PrefetchResult = emptyPrefetchResult();
   readonly #parts: PrefetchPart[];
   #current: PrefetchPart | undefined;
-  /** Counts the sitemaps and their refused entries, which count towards the limit like URLs. */
+  /** How many sitemaps, and refused entries in them, were reported. They count towards a prefetch's limit of URLs. */
   #others = 0;
 
   constructor(parts: readonly PrefetchPart[]) {
@@ -74,7 +74,7 @@ export class PrefetchRun {
     return this.#parts;
   }
 
-  /** What to request next, if anything. Give all lines of its response to `add`. */
+  /** Returns the next part to request, if any. Pass all lines of its response to `add`. */
   next(): PrefetchPart | undefined {
     this.#current = this.#parts.shift();
     while (this.#current?.locations !== undefined && this.#isFull()) {
@@ -113,7 +113,7 @@ export class PrefetchRun {
         break;
       case "ended":
         for (const name of COUNTS) result[name] += line[name];
-        // Older releases send no `unread`, so the rest of a sitemap stays omitted.
+        // Older releases send no `unread` and cannot resume a sitemap, so its remaining entries count as omitted.
         if (line.unread === undefined) result.omitted += line.omitted;
         this.#parts.unshift(
           ...partsOf(listedUrls(line.left), []).map(({ batch }) => ({ batch, isLeft: true as const })),

@@ -45,8 +45,7 @@ export async function prefetch(wanted: Prefetch, ports: PrefetchPorts): Promise<
     omitted: ended.omitted || undefined,
   });
 
-  // Each URL is fetched in all its regions before the next URL, so that the first fetch fills the shield for the
-  // others.
+  // The fetches are ordered by URL, then by region, so that a URL's first fetch fills the shield for its other regions.
   const visits = list
     .slice(0, taken)
     .flatMap((url) => (wanted.regions ?? [undefined]).map((region) => ({ url, region })));
@@ -106,7 +105,7 @@ function whyNotWarm({
   return reasons.filter(Boolean).join("; ") || undefined;
 }
 
-/** Counts one prefetched URL's result as warm, unstored, passed over or failed. */
+/** Counts the result of one URL in one region as warm, unstored, passed over or failed. */
 export function countIn(
   ended: { warm: number; unstored: number; passedOver: number; failed: number; bytes: number },
   line: PrefetchLine,

@@ -12,7 +12,7 @@ export const PREFETCH_REDIRECTS = 5;
 /** The response (a sitemap or a redirect) that contained a URL. */
 export interface WrittenIn {
   readonly url: string;
-  /** Hosts that stand for the host of `url`. */
+  /** Other names that the origin may use for the host of `url`, such as its own host. */
   readonly otherNames: readonly string[];
 }
 
@@ -61,8 +61,8 @@ export async function warmFollowing(query: WarmQuery, ports: PrefetchPorts): Pro
     const warmed = await ports.warm({ ...query, url });
     if (warmed.kind !== "answered" || warmed.redirect === undefined) return { url, warmed };
     const { redirect, originHosts = [] } = warmed;
-    // For a sitemap (`keep`), a redirect to a host that is not served here is taken to mean the same site. A page may
-    // really redirect elsewhere.
+    // A sitemap (`keep` is set) belongs to its site, so a redirect's unserved host is taken for the site's public name.
+    // A page may really redirect to another site.
     const publicHost = query.keep === undefined ? undefined : publicHostOf([redirect], ports);
     const next = onSite(redirect, { url, otherNames: originHosts.concat(publicHost ?? []) }, ports);
     if (next.kind !== "url") return { url, warmed };

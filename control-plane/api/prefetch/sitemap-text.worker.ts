@@ -6,7 +6,7 @@ import { KiB, MiB } from "../../../config/runtime/units.ts";
 import type { Chunks } from "../../../config/runtime/warming.ts";
 import { InvalidSitemap } from "./sitemap.ts";
 
-/** Bytes of a sitemap when decompressed: the protocol's limit. */
+/** The largest sitemap after decompression: the protocol's limit. */
 export const SITEMAP_BYTES = 50 * MiB;
 /** How many bytes are decoded at a time. Gzip expands them at most a thousandfold. */
 const SITEMAP_PIECE_BYTES = 4 * KiB;

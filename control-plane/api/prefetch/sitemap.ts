@@ -135,7 +135,7 @@ export class SitemapReader {
   }
 
   #found(text: string): void {
-    // One character beyond the limit of URLs is enough to refuse it.
+    // Truncates a long URL to one character beyond the limit, so that it is still refused later.
     const location = text.trim().slice(0, LIMITS.urlCharacters + 1);
     if (location === "") return;
     this.#count += 1;
