@@ -13,7 +13,7 @@ import { callRegion } from "../nodes.worker.ts";
 import type { ControlPorts } from "../ports.worker.ts";
 import type { UnsignedReceipt } from "./receipts.ts";
 
-/** Why a purge may not do what its author expects; undefined if nothing is known against it. */
+/** Warnings that a purge may not do what its author expects; undefined if there are none. */
 export type PurgeWarnings = UnsignedReceipt["warnings"];
 
 const NO_TAGS = {
@@ -49,8 +49,8 @@ export class TagWarning {
   }
 
   /**
-   * Whether every region's meter reports that it has seen no tags. The nearest is queried first, which usually
-   * suffices. Any other result ends the wait.
+   * Whether every region's meter reports that it has seen no tags. The nearest is queried first, because it usually has
+   * seen some. Returns false as soon as one meter fails or reports anything else.
    */
   async #hasSeenNone(): Promise<boolean> {
     const { config, ownRegion } = this.#ports;
