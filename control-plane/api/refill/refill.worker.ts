@@ -19,8 +19,8 @@ import { matchingUrls, type RefillVisit } from "./choice.ts";
 import { isWarm, joined, type RefillLine, refillLine, resultOf, withoutQueries } from "./result.ts";
 
 /**
- * The most Durable Objects that fetch a refill's URLs in a region. Each runs `WARMER_VISITS` fetches at once, leaving
- * one of its six connections for probes.
+ * The most Durable Objects that fetch a refill's URLs in a region. Each runs up to `WARMER_VISITS` fetches at once,
+ * leaving one of its six connections for probes.
  */
 const WARMERS = 4;
 const WARMER_VISITS = 5;
@@ -88,8 +88,8 @@ async function refillRegion(ports: ControlPorts, region: RegionId, visits: Refil
   const giveUpAt = ports.now() + LIMITS.refillMillis;
   const first = await warmRegion(ports, region, queries, millis(LIMITS.refillMillis));
   const firstLine = (query: WarmQuery): RefillLine => first.get(query) ?? refillLine(query.url, region, NOT_REACHED);
-  // A shard drops a stored variant if a later response varies by one more header, such as Accept-Encoding. So the
-  // variants of a URL that has several are requested again. That is a hit unless one was dropped.
+  // A shard drops a stored variant if a later response varies by one more header, such as Accept-Encoding. So if a URL
+  // has several variants, each is requested a second time. That is a hit unless the variant was dropped.
   const inDoubt = visits.flatMap((visit) => (visit.queries.length > 1 ? visit.queries : []));
   const again = inDoubt.filter((query) => isWarm(firstLine(query)));
   const second = await warmRegion(ports, region, again, millis(giveUpAt - ports.now()));
