@@ -1,5 +1,6 @@
-// What a version would change for URLs: it compares two explanations of each. They come from the edge, which computes
-// them with the functions that serve requests. No origin is contacted, and nothing is stored.
+// Previews how a new version of the configuration would affect URLs, by explaining each under both versions. The
+// explanations come from the edge, which computes them with the functions that serve requests. No origin is contacted,
+// and nothing is stored.
 
 import type { Explained, ExplainQuery, Explanation } from "../../../config/runtime/explain/explanation.ts";
 import type { VersionContent, VersionId } from "../../../config/runtime/version.ts";
@@ -37,7 +38,7 @@ function compare(before: Explained, after: Explained): ChangedUrl["changes"] {
   const changes = pairs.map(([of, read]) => ({ of, from: read(before.explanation), to: read(after.explanation) }));
   const real = changes.filter(({ from, to }) => from !== to);
   if (real.length > 0 || before.explanation.key === after.explanation.key) return real;
-  // Something else about the route has changed, so what is stored for the URL is not used any more.
+  // Only the key's first word (the route's key rules) differs, so the URL's stored responses will not be reused.
   return [{ of: "key", from: keyText(before.explanation), to: `${keyText(after.explanation)} (fetched again)` }];
 }
 

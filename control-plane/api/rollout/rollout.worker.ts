@@ -54,7 +54,7 @@ import {
   versionSchema,
 } from "./schemas.ts";
 
-/** Characters of the largest version that hubs up to release 0.3.0 accept. */
+/** The most characters in a version of the configuration that hubs up to release 0.3.0 accept. */
 export const EARLIER_VERSION_CHARACTERS = 128 * KiB;
 /**
  * The largest request body with settings: enough for the largest version, even indented or escaped, plus a preview's
@@ -157,14 +157,15 @@ async function rollback(ports: ControlPorts, { context, token }: Call<unknown>):
     const command = { v: 1, ...requesterOf(ports, context), reason } satisfies EndCanaryCommand;
     state = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout/end", command });
     if (state.kind !== "response") return problemResponse(problemOf(state));
-    // If the canary has passed meanwhile, all regions use its version, which must still be rolled back.
+    // The canary may have succeeded just before it was aborted. All regions then use its version, which must still be
+    // rolled back.
     const hasPassed = state.body.settled === canary.version;
     if (!hasPassed && (to === undefined || to === state.body.settled)) return acceptedResponse(ports, state);
   }
   const { settled, versions } = state.body;
   const [latest] = versions;
-  // The latest version's canary may have just failed. Rolling back would then undo the good version before it, which
-  // nobody intended.
+  // Refuses if the latest version is not in use, as after a failed canary. A rollback would otherwise undo the good
+  // version before it, which nobody intended.
   if (to === undefined && latest !== undefined && latest.id !== settled) {
     const further = settled === COMPILED ? "" : `; to undo ${settled} as well, name the version to return to`;
     return problemResponse(problem("nothing-to-roll-back", `the latest, ${latest.id}, is not used any more${further}`));
@@ -293,8 +294,8 @@ async function send(ports: ControlPorts, command: VersionCommand): Promise<Respo
   if (refusal !== undefined) return problemResponse(refusal);
   const result = await callHubs<RolloutState>(ports, ports.ownRegion, { path: "/versions", command });
   if (result.kind !== "response") return problemResponse(problemOf(result));
-  // A hub accepts a version only if it replaces the one in use. So the newest version with this `replaces` is the one
-  // just written.
+  // Finds the new version's id. A hub accepts a version only if it replaces the one in use, so the newest version with
+  // this `replaces` is ours.
   const { replaces } = command;
   return acceptedResponse(ports, result, result.body.versions.find((version) => version.replaces === replaces)?.id);
 }
