@@ -8,8 +8,8 @@ import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 const SPAN_MILLIS = 10_000;
 const RECENT_MILLIS = 60_000;
 /**
- * An origin is reported if this many requests waited, in this many ten-second intervals. A short burst can touch two
- * intervals, but not three.
+ * An origin is reported once at least `requests` requests have waited for it, spread over at least `spans` ten-second
+ * intervals. A short burst can touch two intervals, but not three.
  */
 const MIN = { spans: 3, requests: 10 } as const;
 /** The most ten-second records that a meter keeps: a minute for eight origins, or for sixteen without crawlers. */

@@ -1,4 +1,4 @@
-// The metrics that nobody counts: they are computed from a hub's state whenever metrics are read (`atScrape` in the
+// The metrics that are not counted, but computed from a hub's state whenever metrics are read (`atScrape` in the
 // catalogue).
 
 import type { ScrapedName } from "../../config/runtime/metrics/metric-catalogue.ts";

@@ -103,7 +103,8 @@ export class Meter extends NodeObject {
     const messages = await this.#messages();
     await this.#write();
     this.ctx.waitUntil(this.#export.send(messages));
-    // If counts remain unexported, an alarm is set for the next export. Counts that arrive earlier replace that alarm.
+    // Sets an alarm for any unexported counts, so that the last ones before a pause are exported too. New counts
+    // replace that alarm.
     const { dueAt } = this.#export;
     if (this.#isAlarmSet) return;
     if (this.#isUnsent && dueAt !== undefined) this.workAt(dueAt);

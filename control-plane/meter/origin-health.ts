@@ -15,7 +15,7 @@ const BAD_REQUESTS = 3;
 const ERRORS_FROM = 0.25;
 /** The length of an interval for counting errors. The current and the previous one count, so half a minute at most. */
 export const ERROR_SPAN_MILLIS = 15_000;
-/** Origins that a meter remembers. The one that was contacted longest ago is forgotten first. */
+/** The most origins that a meter tracks. The least recently contacted is forgotten first. */
 export const TRACKED_ORIGINS = 1_024;
 
 export type Health = (typeof ORIGIN_HEALTH)[number];
@@ -70,7 +70,8 @@ export class OriginHealth {
       if (!isRecent(history, now)) continue;
       const health = evaluate(history, now);
       gauges[seriesKey("meridian_origin_health", { origin })] = ORIGIN_HEALTH.indexOf(health);
-      // Edges do not report their breakers' state, so a query for open breakers would miss those without this series.
+      // Edges do not report their breakers' state. This series stands in for them, so that a metrics query for open
+      // breakers finds them too.
       if (health === "down" && history.hasOpened)
         gauges[seriesKey("meridian_origin_breaker_state", { origin, shard: ANY_BREAKER })] =
           BREAKER_STATES.indexOf("open");
@@ -95,9 +96,9 @@ function extended(known: History | undefined, counts: Counts, now: EpochMillis):
   // failure.
   const responseCount = Math.max(counts.responses, counts.closed);
   const failed = Math.max(counts.failures, counts.opened);
-  // A site with several origins stops contacting a failed one, so only that origin's failovers grow. They count as
-  // failures only if a request has failed since the last response. Otherwise they have another cause, such as a 404
-  // that another batch counts.
+  // A site with several origins stops contacting a failed one, whose only growing counter is then `failovers`. These
+  // count as failures only if a request has failed since the last response. Otherwise they have another cause, such as
+  // a 404 that another batch counts.
   const unexplained = Math.max(0, counts.failovers - counts.responses - counts.rejected - failed);
   const hasOpened = counts.opened > counts.closed || (before.hasOpened && responseCount === 0);
   // Requests that an open breaker rejects count against the origin. Those that a full queue rejects do not.

@@ -20,8 +20,8 @@ const recentOf = (spans: readonly ImageSpan[], now: EpochMillis): ImageSpan[] =>
   spans.filter(({ at }) => now - at < RECENT_MILLIS);
 
 /**
- * Whether an outcome of resizing deserves an alert. `status` does not: it includes missing images, which any scanner
- * requests.
+ * Whether an outcome of resizing deserves an alert. The outcome `status` does not: it includes missing images, which
+ * any scanner requests.
  */
 const isReported = (outcome: string): boolean => isImageError(outcome) && outcome !== "status";
 

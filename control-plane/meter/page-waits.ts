@@ -20,14 +20,14 @@ const MIN_PAGES = 5;
 const SPAN_MILLIS = 10_000;
 const RECENT_MILLIS = 60_000;
 /**
- * Caps the weight of the running mean (`all`) and of each new batch (`added`), in pages. So a traffic spike moves the
- * mean slowly.
+ * The running mean of page times weighs as at most `all` pages, and each new batch as at most `added`. So a traffic
+ * spike moves the mean slowly.
  */
 const USUAL_PAGES = { all: 10_000, added: 10 } as const;
 /** If pages have been slow for this long, their time becomes the new usual time. */
 const USUAL_LASTS_MILLIS = 86_400_000;
 /**
- * Origins that a meter remembers, with about a kilobyte each. The one that was contacted longest ago is forgotten
+ * The most origins whose page times a meter keeps, at about a kilobyte each. The least recently contacted is forgotten
  * first.
  */
 export const TIMED_ORIGINS = 32;

@@ -94,8 +94,8 @@ function addOriginBytes(one: SampleCounts, other: SampleCounts): Pick<SampleCoun
 }
 
 /**
- * Merges samples into intervals of `spanMillis`, oldest first, omitting empty ones. Intervals begin at round times, so
- * they align across regions.
+ * Merges samples into intervals of `spanMillis`, oldest first, omitting intervals without samples. Intervals begin at
+ * round times, so they align across regions.
  */
 export function sumSamples(samples: readonly MeterSample[], spanMillis: number): MeterSample[] {
   const spans = Map.groupBy(samples, ({ at }) => epochMillis(Math.floor(at / spanMillis) * spanMillis));

@@ -16,15 +16,15 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import { METER_LIMITS } from "./limits.ts";
 
-/** Requests that a meter keeps for `meridian tail`, a second's worth: about 300 bytes each. */
+/** The most requests that a meter buffers for `meridian tail`: a second's worth, at about 300 bytes each. */
 export const TAIL_LINES = 1_024;
 /**
- * How many requests a region's edges may report each second, and in how many messages. The messages are a fifth of what
- * a Durable Object can handle.
+ * The most requests that a region's edges may report each second, and the most messages for them. That many messages
+ * take a fifth of a Durable Object's capacity.
  */
 export const TAIL_LINES_PER_SECOND = 400;
 export const TAIL_REPORTS_PER_SECOND = 200;
-/** Listeners that a meter remembers: many more than a team has. */
+/** The most `meridian tail` listeners that a meter remembers: many more than a team has. */
 const MAX_LISTENERS = 64;
 /**
  * The most characters in all listeners' filters for edges to apply them, since every shard response carries them in a
@@ -83,7 +83,10 @@ export class TailBuffer {
     return this.wanted(now);
   }
 
-  /** Adds an edge's report. Returns when the edge may report again, and how many requests. */
+  /**
+   * Adds an edge's report. Returns how long the edge must wait before its next report, and how many requests that may
+   * contain.
+   */
   add({ source, lines, omitted }: TailReport, now: EpochMillis): TailQuota {
     this.#lines = [...this.#lines, ...lines].slice(-TAIL_LINES);
     this.#arrived += lines.length;

@@ -10,7 +10,7 @@ import {
 } from "../../config/runtime/metrics/counters.ts";
 import { metricOf, TIME_BUCKETS } from "../../config/runtime/metrics/metric-catalogue.ts";
 
-/** Series in one meter: as many as fit into one stored value of 2 MB, with room to spare. */
+/** The most metric series in one meter: as many as fit into one stored value of 2 MB, with room to spare. */
 export const METER_SERIES = 4_096;
 /**
  * The share of a meter's series that may be histograms, which are larger. There is one for each tier and each origin.
