@@ -7,7 +7,7 @@ import { EXIT } from "./exit-codes.ts";
 /** At most this many characters from the end of standard error become the failure's `detail`. */
 const DETAIL_CHARACTERS = 8_192;
 
-/** The failure of this process. A command that knows its `code` sets it. */
+/** The error code for the JSON output, if the failing command has a specific one. */
 export interface JsonFailure {
   code?: string;
 }
@@ -20,7 +20,7 @@ export function printFailureAsJson(words: readonly string[]): JsonFailure {
   if (!own.includes("--json") || words[0] === "wrangler") return failure;
   let [hasResult, messages] = [false, ""];
   watch(process.stdout, () => {
-    // `up` prints events, after which its start may still fail.
+    // The output of `up` does not count as a result, because its start may still fail.
     hasResult = words[0] !== "up";
   });
   watch(process.stderr, (text) => {

@@ -176,7 +176,7 @@ async function writeFiles(
   }
 }
 
-/** Appends a run to the history file, and returns whether that succeeded. */
+/** Appends a run to the history file, and returns whether that succeeded. A failure does not stop the command. */
 async function addToHistory(report: LatencyReport, terminal: Terminal): Promise<boolean> {
   const file = historyFile(terminal.folder);
   try {

@@ -105,7 +105,7 @@ export function completionScript(shell: Shell, commands: readonly CompletableCom
   ].join("\n");
 }
 
-/** The options that take a value, and what it can be, as branches of a `case` in bash and zsh. */
+/** The `case` branches, for bash and zsh, that give the completions of each option's value. */
 const valueCases = ({ options }: CompletableCommand): string =>
   options
     .filter(({ takesValue }) => takesValue)

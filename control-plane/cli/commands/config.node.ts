@@ -144,7 +144,7 @@ const run = (
 interface ReadFile {
   readonly settings: WrittenSettings;
   readonly fixed: FixedSettings;
-  /** Why the file is too large to be applied, if it is. */
+  /** The error if the file's routes and origins are too large to be applied. */
   readonly tooLarge: string | undefined;
   /** If the CDN is a trial: the command that deploys it again. */
   readonly redeploy: string | undefined;
@@ -240,8 +240,8 @@ async function follow(
   first: ConfigState,
   settings?: WrittenSettings,
 ): Promise<CommandResult | FailedCall> {
-  // Aborting a canary writes no new version, so the current one is awaited. The canary's region may still report the
-  // aborted one.
+  // The version to wait for: the new one, or the current one if this command only aborts a canary. The canary's region
+  // may still report the aborted version.
   const wanted = first.written ?? first.version;
   let said = "";
   const result = await awaitRollout(client, first, (changing) => {
@@ -251,7 +251,7 @@ async function follow(
   });
   if (result.kind === "failed") return result;
   const state = result.value;
-  // `up` may have applied the same file meanwhile.
+  // If `meridian up` has applied the same file meanwhile, its version counts as the wanted one.
   const isSame = settings !== undefined && isSaved(state) && (await hasSettings(client, state.version, settings));
   const outcome = outcomeOf(state, isSame ? state.version : wanted);
   const undeployedProtection = await findUndeployed(client, state.version);

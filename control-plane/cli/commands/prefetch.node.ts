@@ -116,10 +116,10 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
   }
 }
 
-/** What `--file` and `--sitemap` name. */
+/** The URLs and sitemaps from `--file` and `--sitemap`. */
 interface Inputs {
   listed: readonly Listed[];
-  /** Sitemaps by their URL or path. */
+  /** The URLs or paths of sitemaps that the API must fetch. */
   readonly sitemaps: readonly string[];
   readonly saved: SavedSitemap[];
 }

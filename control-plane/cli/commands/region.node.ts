@@ -28,7 +28,9 @@ interface RegionCommandOptions {
 /** The options and the terminal of a subcommand that calls the local launcher. */
 type LocalCommand = RegionCommandOptions & { readonly terminal: Terminal };
 
-/** The subcommands that change one local region, with their help. Each name is also the end of the launcher's path. */
+/**
+ * The subcommands that change one local region, with their help. Each is sent to the launcher as `/regions/ID/NAME`.
+ */
 const LOCAL_CHANGES = {
   stop: "kill a region's process at once, like a power failure",
   start: "restart a region with its previous state",
@@ -110,7 +112,7 @@ export interface Replacement {
   readonly generation: number;
   /** The region's settings in `config/meridian.config.ts` with the next generation. */
   readonly settings: ConfigInput["regions"];
-  /** The origins whose shield is this region, and so starts with an empty cache too. */
+  /** The origins that use this region as their shield. They lose the shield's cache too. */
   readonly shieldOf: readonly string[];
 }
 

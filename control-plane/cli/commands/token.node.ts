@@ -98,7 +98,8 @@ async function create(command: Command, terminal: Terminal): Promise<void> {
   await client.close();
   if (result.kind === "failed") return fail(result.failure, options, terminal);
   const sha256 = createHash("sha256").update(result.value.secret).digest("hex");
-  // A record for API_TOKENS cannot be limited to prefixes or tags, so it would allow more than such a token does.
+  // A token that is limited to prefixes or tags gets no record for API_TOKENS, because a record cannot express those
+  // limits.
   const record = prefixes === undefined && tags === undefined ? { name, sha256, scopes, hosts } : undefined;
   show({ ...result.value, record }, client.api, command, terminal);
 }

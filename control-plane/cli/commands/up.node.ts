@@ -204,7 +204,7 @@ interface ChosenRegions {
   readonly notice?: string;
 }
 
-/** The regions to run: those of `--regions`, or else as many configured ones as fit into memory. */
+/** The regions to run: those of `--regions` (configured or not), or else as many configured ones as fit into memory. */
 function chooseRegions(config: Config, wanted: readonly RegionId[] | undefined, running = 0): ChosenRegions {
   if (wanted !== undefined) return { regions: wanted };
   // A restart frees the memory of the running regions.

@@ -12,7 +12,7 @@ export type ListedCaches = "notable" | "all";
 export const formatFill = (ratio: number): string =>
   formatShare(ratio > 0 && ratio < 1 ? Math.min(0.999, Math.max(0.001, ratio)) : ratio);
 
-/** The table, a line for the caches that it leaves out, and the advice. No lines until a cache has reported anything. */
+/** The table of caches, a summary of the unlisted ones, and advice. Empty until a cache has reported anything. */
 export function cacheLines(all: readonly CacheRow[], listed: ListedCaches, terminal: Terminal): readonly string[] {
   if (all.every(({ fill, verdict }) => fill === undefined && verdict === "large enough")) return [];
   const { rows, rest } = listed === "all" ? { rows: all, rest: undefined } : notableCaches(all);

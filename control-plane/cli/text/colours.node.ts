@@ -9,7 +9,7 @@ import { printable } from "../../../config/runtime/text/printable.ts";
 export type Colours = ReturnType<typeof pc.createColors>;
 
 const START = "\u001b[";
-/** The start of our own colour sequences. With the random number they are still valid, so tables give them no width. */
+/** The prefix that marks our own colour sequences. They remain valid escape sequences, so tables give them no width. */
 const MARKED = `${START}${randomInt(2 ** 47, 2 ** 48)};`;
 
 /** Colours that `forTerminal` lets through. They leave text unchanged unless `isColorSupported`. */

@@ -54,7 +54,7 @@ export function previewText({ checked, changed }: Preview, terminal: Screen): st
   if (checked === 0) return "There have been no requests in the last minutes: name URLs with --urls FILE.";
   const count = `${changed.length} of ${checked} URLs would change.`;
   if (changed.length === 0) return count;
-  // Three columns of URLs fit no terminal.
+  // In a terminal the changes are listed, because a table with three URLs in a row would not fit.
   if (terminal.columns) {
     const lines = changed.flatMap(({ url, changes }) => [
       terminal.colours.bold(url),

@@ -107,7 +107,7 @@ function drawWhole(columns: readonly Column[], rows: Rows, { colours }: Pick<Ter
     head: columns.map((column) => colours.dim(described(column).title)),
     colAligns: columns.map((column) => (described(column).isRight ? "right" : "left")),
     chars: NO_LINES,
-    // Without the library's own colours.
+    // Turns off the library's own colours.
     style: { head: [], border: [], "padding-left": 0, "padding-right": 0 },
   });
   for (const row of rows) table.push(row.map(withOwnColoursOnly));

@@ -37,7 +37,7 @@ const PHRASE = new RegExp(
 /** The columns that one line takes. */
 export const widthOf = (line: string): number => [...line.replace(COLOUR, "").replace(DOUBLE_WIDTH, "  ")].length;
 
-/** The width to fit. Undefined for a file, a pipe, `--json`, and a terminal that reports no size. */
+/** A stream's width in columns. Undefined for a file, a pipe, `--json`, and a terminal that reports no size. */
 export const columnsOf = (
   stream: { readonly isTTY?: boolean; readonly columns?: number },
   words: readonly string[] = process.argv,
