@@ -21,7 +21,6 @@ export interface NeededPort {
 }
 
 export interface MachineInfo {
-  /** The running version of Node. */
   readonly node: string;
   /** The ports that a local run needs and another program uses. Absent if the command checks another CDN. */
   readonly takenPorts?: readonly NeededPort[] | undefined;

@@ -35,7 +35,7 @@ const describeResponse = ({ status, isCached }: Timed): string => `status ${stat
 const sorted = ({ headMillis }: Timed): number[] => headMillis.toSorted((a, b) => a - b);
 const min = (times: Timed): number => Math.min(...times.headMillis);
 const median = (times: Timed): number => sorted(times)[(times.headMillis.length - 1) >> 1] ?? Number.NaN;
-/** The slowest time but one: a single slow response is noise. */
+/** The second slowest time. The slowest is ignored as noise. */
 const nearlyMost = (times: Timed): number => sorted(times).at(-2) ?? Number.NaN;
 
 function checkShield({ origin, shield, decidedBy, regions }: OriginTimes): CheckResult {
@@ -79,7 +79,7 @@ const placeOf = (region: RegionId) => REGIONS[REGIONS[region].runsIn ?? region].
 
 /**
  * Whether two distant regions both got responses too fast for one server. Their times should add up to at least the
- * round trip between them. To be safe, only less than a quarter of it counts.
+ * round trip between them. To be safe, this is true only below a quarter of that.
  */
 function isTooFast(a: Timed, b: Timed): boolean {
   const between = roundTrip(placeOf(a.region), placeOf(b.region));

@@ -123,11 +123,12 @@ function statusDifference(observed: ObservedUrl): CheckResult | undefined {
 
 function redirectDifference(observed: ObservedUrl): CheckResult | undefined {
   const { url, plan } = observed;
-  // Meridian maps the targets of a rewritten path back, so they are meant to differ.
+  // Redirects are not compared if the route rewrites the path or sets `Location`, because they are then meant to
+  // differ.
   if (plan.originPath !== pathAndQuery(url) || isSetByRoute(observed, "location")) return undefined;
   const aspect: Aspect = (response) => {
     const [path = "nowhere", ...query] = wordsOf(redirectTarget(response, url)?.href ?? "", hostsOfSite(observed));
-    // Values may belong to a session, as the `state` of a login does.
+    // Long or random values are masked, because they may belong to a session, like a login's `state`.
     const parameters = query.map((pair) => pair.replace(/=(?:.{16,}|.*\*.*)/, "=*")).sort();
     return `to ${path}${query.length > 0 ? "?" : ""}${parameters.join("&")}`;
   };

@@ -46,7 +46,8 @@ function probesOf(observed: ObservedUrl, { differingCookies = [] }: KnownSite): 
     const [first = last, ...later] = direct[guest].length > 0 ? direct[guest] : through[guest];
     return [{ ...probe(first, "new"), isFirstVisit: true }, probe(later.at(-1) ?? first, cause)];
   });
-  // Real visitors send cookies that the doctor's guests lack, so a probe with those cookies is added.
+  // If the body changes by itself, a further probe is added with real visitors' cookies, which the doctor's guests
+  // lack.
   const cookies = differingCookies.filter(({ route }) => route === plan.route.name).map(({ name }) => `${name}=1`);
   const latest = direct[0].at(-1);
   if (!isUnsteady || cookies.length === 0 || latest === undefined) return ofGuests;

@@ -33,7 +33,8 @@ function lifetimeOf(observed: ObservedUrl): number {
   if (left === undefined) return 0;
   // A second is added, because `ttl` and `Age` are both rounded down.
   const shown = Number(left) + (Number(last.headers.age) || 0) + 1;
-  // With resetAge, a hit shows only the rest of its TTL.
+  // With `resetAge`, a hit's headers show only the remaining TTL, so the full one is computed from the origin's
+  // response.
   const seconds = plan.route.resetAge ? Math.max(shown, givenSeconds(observed)) : shown;
   return staysOldForLong(pathAndQuery(url), last, seconds) ? seconds : 0;
 }

@@ -54,8 +54,8 @@ async function checkLibrary(page: ObservedUrl, fetchFromServer: FetchFromServer)
 }
 
 /**
- * Looks in the origin's direct responses for signs that it expects the public name in `Origin`. If it names the site
- * although `Host` does not, that name comes from its settings.
+ * Looks in the origin's direct responses for signs that it expects the public name in `Origin`. An origin that mentions
+ * that name without receiving it in `Host` must be configured with it.
  */
 function checkResponses(page: ObservedUrl, responses: readonly SeenResponse[]): CheckResult[] {
   const [sent, { origin: site, host, hostname }] = [sentOrigin(page), page.url];
@@ -65,7 +65,7 @@ function checkResponses(page: ObservedUrl, responses: readonly SeenResponse[]): 
   if (responses.some((one) => /^Ghost\b/.test(generatorOf(one) ?? "") && namesSite(one.body)))
     return [problem(CHECK, `nobody can log in to Ghost: ${mismatch}`, keepPublicName(page))];
   const forms = responses.flatMap(postTargetsIn);
-  // Links count only in a local run: many templates hard-code the public name, but none a local address.
+  // Links count as evidence only in a local run: many templates hard-code the public name, but none a local address.
   const evidence = [
     ...(isLoopback(hostname) ? responses.map(htmlOf) : forms),
     ...responses.flatMap(({ headers }) => [headers.location ?? "", headers["access-control-allow-origin"] ?? ""]),

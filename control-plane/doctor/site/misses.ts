@@ -36,7 +36,8 @@ function lastCauses({ through }: ObservedUrl): string[] {
     // Errors are reported as such, and the edge's own responses are not misses.
     if (last === undefined || last.status >= 400 || last.headers["cache-status"] === undefined) return [];
     const cause = missCauseOf(last);
-    // A partly read body is ignored, because its fill may have been cancelled when the doctor stopped reading.
+    // A miss as `new` or `partial` is ignored if the doctor stopped reading the body, which may have cancelled the
+    // fill.
     return cause === undefined || (!last.isWhole && (cause === "new" || cause === "partial")) ? [] : [cause];
   });
   return [...new Set(causes)];
@@ -59,7 +60,7 @@ export function isMissingHeader(observed: ObservedUrl): boolean {
 export function changesByItself({ direct }: ObservedUrl): boolean {
   const cookiesOf = (visit: SeenVisit | undefined): string => JSON.stringify([...(visit?.cookies ?? [])]);
   return direct.some((visits) => {
-    // A request has the cookies that the visit before it left.
+    // Each request was sent with the cookies that the visitor had after the previous response.
     const requests = visits.slice(1).map((response, index) => ({ response, sent: cookiesOf(visits[index]) }));
     const whole = requests.filter(({ response }) => response.isWhole && response.status < 300);
     return whole.some((a) => whole.some((b) => a.sent === b.sent && a.response.body !== b.response.body));

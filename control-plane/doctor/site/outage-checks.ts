@@ -45,12 +45,12 @@ function outageOf(observed: ObservedUrl): CheckResult[] {
   // A page that is fresh for as long as it is stored never needs to be served stale.
   if (freshFor >= toMillis(policy.maxRetentionSeconds)) return [];
   if (freshFor > 0) return [withoutWindow(directives, policy, route.name)];
-  // The page gets hits without a TTL in its headers, so own code has set one, and the headers say nothing about an
-  // outage.
+  // If the page gets hits without a TTL in its headers, a team's own code has set one, so the headers prove nothing.
   if (hasHits(observed)) return [];
   if (directives.noCache)
     return [failure("at once", "the origin sends no-cache", "If guests may share the page, send a max-age instead")];
-  // pageSeconds leaves out carts, pages with a nonce and the like, which are meant to need their origin.
+  // Tests whether `pageSeconds` would cache the page. It skips carts, pages with a nonce and the like, which need their
+  // origin.
   const advised = decisionOn(url, page, { ...policy, pageSeconds: asSeconds(1), forceStaleIfError: true });
   if (advised.kind !== "store" || advised.freshness.freshFor === 0) return [];
   const unread = conflictsOfPageSeconds(route.ttl).map((name) => `ttl.${name}`);

@@ -133,7 +133,7 @@ function admittedCountry(plan: UrlPlan | undefined): string | undefined {
 }
 
 /**
- * Requests the pages again as a logged-in user. `isKnown` says whether an origin is also in the local configuration.
+ * Requests the pages again as a logged-in user. `isKnown` says whether an origin is also configured on this machine.
  */
 async function loginInfo(
   cookies: readonly string[],
@@ -212,8 +212,8 @@ function localSite(door: string, { routes }: RunningSettings): string {
 }
 
 /**
- * A deployment's public address: a trial's site, or else the first other host in a wrangler.toml that lists the control
- * API's host.
+ * A deployment's public address: a trial's site, or else the first host in wrangler.toml other than the control API's.
+ * The file is used only if it lists that API's host.
  */
 function deployedSite({ client, configuration, trial }: SiteSources): string | undefined {
   if (trial !== undefined) return siteOfTrial(trial, client.api);

@@ -110,7 +110,8 @@ export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, por
   const usual = requestOf(observed, guests[0], "direct", ports);
   const varied: VariedResponse[] = [];
   const ofVisitors = Object.keys(step.plan.visitorHeaders ?? {}).map((name) => [name] as const);
-  // An API such as CouchDB's responds alike to browsers and fills, and differently only if a client requests JSON.
+  // For a URL that returns no HTML, `Accept: application/json` may be tried too: an API such as CouchDB's responds
+  // differently only to that.
   const isData = step.destination === "document" && observed.direct[0].every((visit) => htmlOf(visit) === "");
   const ofScripts = isData && isMissingHeader(observed) ? [["Accept", "application/json"] as const] : [];
   for (const [header, value] of [...VARIATIONS, ...ofScripts, ...ofVisitors]) {
