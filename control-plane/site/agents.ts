@@ -4,8 +4,6 @@
 const agentOf = (system: string, product: string): string =>
   `Mozilla/5.0 (${system}) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0 ${product}/537.36 meridian-doctor`;
 
-/** The `User-Agent` of a computer's browser. */
 export const DESKTOP_AGENT = agentOf("X11; Linux x86_64", "Safari");
 
-/** The `User-Agent` of a phone's browser. */
 export const PHONE_AGENT = agentOf("Linux; Android 10; K", "Mobile Safari");

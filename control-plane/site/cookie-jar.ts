@@ -1,5 +1,5 @@
-// One visitor's cookies for one site (RFC 6265 section 5.3), simplified for a short visit. Cookies age only through
-// `age`. Domains are not enforced: `meridian doctor` reports a wrong one once, instead of all its consequences.
+// One visitor's cookies for one site (RFC 6265 section 5.3), simplified for a short visit. Time passes only when `age`
+// is called. Domains are not enforced: `meridian doctor` reports a wrong one once, instead of all its consequences.
 
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
 
@@ -9,7 +9,7 @@ const COMPARED_COOKIES = 50;
 export interface ParsedCookie {
   readonly name: string;
   readonly value: string;
-  /** By lower-case name. */
+  /** The cookie's attributes, by lower-case name. */
   readonly attributes: ReadonlyMap<string, string>;
 }
 

@@ -1,11 +1,11 @@
 // Chooses the URLs that `init`, `doctor` and `deploy` request: the first page, the targets of redirects, and some
-// links. Links and redirects contribute only their paths, so no other host is contacted. Invariant: once a URL looks
-// like an action, such as a logout, no link to it is followed.
+// links. Links and redirects contribute only their paths, so no other host is contacted. Invariant: once any link to a
+// URL looks like an action, such as a logout, no link to it is followed.
 
 import { isFile, linksOfPage, namesAction, type PageLink } from "./page-links.ts";
 import { htmlOf, isThrottled, pathAndQuery, redirectTarget, type SeenResponse } from "./response.ts";
 
-/** A URL to visit, and what a browser would request it as, such as a document or an image. */
+/** A URL to visit on the first page's host, and what a browser would request it as, such as a document or an image. */
 export type CrawlStep = Pick<PageLink, "url" | "destination">;
 
 /** A visit's response, with the hosts that count as this site; or an order to skip the URL or stop the crawl. */

@@ -35,9 +35,9 @@ export interface FetchOptions {
   readonly bodyMillis?: number;
   /** Decides whether a response's body is read. */
   readonly readsBody?: (status: number, headers: SeenResponse["headers"]) => boolean;
-  /** Longer headers are a failure. A `dispatcher` has its own limit. */
+  /** The size limit for response headers. A `dispatcher` has its own limit. */
   readonly headerBytes?: number;
-  /** Connects in another way, as through a proxy. It is destroyed afterwards. */
+  /** Replaces the default connection, for example with a proxy. It is destroyed after the request. */
   readonly dispatcher?: Dispatcher;
 }
 

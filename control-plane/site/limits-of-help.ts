@@ -32,7 +32,8 @@ export function whyNoSharedPages(seen: readonly GuestsPage[]): string | undefine
 
 function whyUnshared({ response, cookies, route }: GuestsPage): string | undefined {
   const { directives } = selectDirectives(headersOf(response), targetsOf(route));
-  // A site that gives its pages a lifetime expects a cache, so only its known session cookies count.
+  // Unknown cookies count as sessions, unless the page has a lifetime: such a site expects a cache, and Meridian tests
+  // whether they matter.
   const roles = directives.sMaxAge || directives.maxAge ? ["session"] : ["session", "unknown"];
   const sessions = cookies.filter((name) => !name.endsWith("=") && roles.includes(roleOf({ name, value: "1" }, route)));
   if (sessions.length > 0) return `the site gives every guest a cookie (${sessions.slice(0, 3).join(", ")})`;
@@ -40,7 +41,7 @@ function whyUnshared({ response, cookies, route }: GuestsPage): string | undefin
   return `the site marks its pages as ${directives.noStore ? "no-store" : "private"}`;
 }
 
-/** A region is far from a server from this round-trip time on: the detour then outweighs what a hit saves. */
+/** A server counts as far from a region at this round-trip time or more: the detour then outweighs what a hit saves. */
 const FAR_MILLIS = 40;
 
 /**

@@ -31,7 +31,6 @@ export const postTargetsIn = (page: SeenResponse): string[] =>
     method?.toLowerCase() === "post" ? action : [],
   );
 
-/** Whether a page has a form that is sent by POST. */
 export const hasForm = (page: SeenResponse): boolean => postTargetsIn(page).length > 0;
 
 /** Whether a response has a login form, or links or redirects to a login. */

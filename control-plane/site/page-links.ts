@@ -29,7 +29,6 @@ const PAGE_PARAMETER = /^(?:p|page|paged|page_id|cat|category|tag|author|id|m|q|
 export const FILE_ENDINGS: readonly string[] =
   "css js mjs woff2 woff ttf otf svg ico png jpg jpeg gif webp avif mp4".split(" ");
 
-/** Whether a path has one of `FILE_ENDINGS`. */
 export const isFile = (path: string): boolean => FILE_ENDINGS.some((ending) => pathOnly(path).endsWith(`.${ending}`));
 
 function hasActionWord(text: string): boolean {

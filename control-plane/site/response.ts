@@ -16,10 +16,9 @@ export interface SiteRequest {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** A response as a tool has read it. */
 export interface SeenResponse {
   readonly status: number;
-  /** By lower-case name. */
+  /** The headers, by lower-case name. */
   readonly headers: Readonly<Record<string, string>>;
   readonly setCookies: readonly string[];
   /** The decoded body if it is text; otherwise its length and digest. */
@@ -41,7 +40,7 @@ export const headersOf = ({ headers, setCookies }: SeenResponse): HeadersList =>
 /** The time in `Date`, or 0. */
 export const sentAt = ({ headers }: SeenResponse): EpochMillis => parseHttpDate(headers.date) ?? epochMillis(0);
 
-/** The names of the cookies that a response sets. That of a cookie which it deletes ends with `=`. */
+/** The names of the cookies that a response sets. A deleted cookie's name ends with `=`. */
 export const cookieNamesOf = (response: SeenResponse): readonly string[] =>
   cookiesSetBy(headersOf(response), sentAt(response));
 
@@ -82,5 +81,4 @@ export const isThrottled = ({ status, headers }: SeenResponse): boolean =>
 
 export const pathAndQuery = ({ pathname, search }: URL): string => pathname + search;
 
-/** A path without its query. */
 export const pathOnly = (path: string): string => path.replace(/\?.*/, "");

@@ -48,7 +48,7 @@ export function departureFrom(
   pattern: TextPattern,
   words: readonly string[],
 ): { readonly expected: string; readonly found: string } | undefined {
-  // A random token may escape the mask by chance.
+  // `isMaskOf` accepts a random token that has escaped masking by chance.
   const index = pattern.findIndex((word, at) => word !== undefined && word !== words[at] && !isMaskOf(word, words[at]));
   if (index < 0 && words.length === pattern.length) return undefined;
   const start = index < 0 ? Math.min(pattern.length, words.length) : index;
