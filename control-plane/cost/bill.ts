@@ -34,7 +34,7 @@ export interface Traffic {
   readonly shards: number;
   /** The share of requests whose response is stored in the client's region, 0 to 1. */
   readonly hits: number;
-  /** Disk for stored responses in each shard. */
+  /** Each shard's disk space for stored responses. */
   readonly shelfMiB: number;
 }
 
@@ -139,7 +139,7 @@ function billBy(traffic: Traffic, measured: readonly Measured[], ratios: Ratios)
   });
 }
 
-/** The bill for the same traffic with the platform's own cache in front of a Worker, which runs for misses only. */
+/** The bill with the platform's own cache in front of a Worker, which runs for misses only. */
 export const platformCacheBill = ({ requests, hits }: Pick<Traffic, "requests" | "hits">): Bill =>
   priced({ workerRequests: requests, workerMillis: requests * (1 - hits) * EDGE_MILLIS });
 

@@ -16,8 +16,8 @@ type Report = Stats["regions"][number];
 
 const WINDOW_SECONDS = 60;
 /**
- * The longest median response time of an origin that counts as healthy. A slower one may have been overloaded from the
- * start, so its usual time is unknown.
+ * Above this median response time, an origin may have been overloaded from the start. No shards are then advised for
+ * connections.
  */
 const HEALTHY_ORIGIN_MILLIS = 2_500;
 
@@ -76,8 +76,8 @@ function ratesOfShards(report: Report, since: number): { readonly requests: numb
 }
 
 /**
- * The shares of a region's requests that were cacheable, and that were hits at the edge. Without any hit, the first
- * share cannot be derived: it is 1 if any request was cacheable.
+ * The shares of a region's requests that were cacheable, and that were hits at the edge. Without hits, all count as
+ * cacheable if any was.
  */
 function sharesOf({ requests, hitRatio, hitsFrom }: Report): { readonly cacheable: number; readonly edgeHits: number } {
   if (hitRatio === null) return { cacheable: 0, edgeHits: 0 };

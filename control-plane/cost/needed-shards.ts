@@ -38,7 +38,7 @@ export const shardsFor = (perSecond: number): number => wholeShards(perSecond / 
 /** The connections that `perSecond` misses occupy on average (Little's law). */
 export const connectionsFor = (perSecond: number, waitFor: Millis): number => (perSecond * waitFor) / 1000;
 
-/** The fewest shards for so many occupied connections. */
+/** The fewest shards for this many concurrent connections. */
 export const shardsForConnections = (connections: number): number => wholeShards(connections / PLANNED_CONNECTIONS);
 
 type Month = Pick<Traffic, "requests" | "regions" | "hits">;

@@ -1,8 +1,8 @@
 // Cloudflare's list prices for Workers Paid, which `npx meridian cost` uses. They were read on 2026-12-01 from the
-// "Pricing" pages of Workers and of Durable Objects. Update them here if today's differ.
-// Workers are billed in proportion. For Durable Objects, usage beyond the plan is rounded up to whole units. Cloudflare
-// says so of "each metered dimension", but only in the sections on requests and duration. This file rounds storage up
-// too, which overestimates by at most 1.21 dollars.
+// "Pricing" pages of Workers and of Durable Objects. Update them here if today's differ. Workers are billed in
+// proportion. For Durable Objects, usage beyond the plan is rounded up to whole units. Cloudflare says so of "each
+// metered dimension", but only in the sections on requests and duration. This file rounds storage up too, which may
+// overestimate by up to 1.21 dollars.
 
 /** When the prices were read. */
 export const PRICES_READ_ON = "2026-12-01";
@@ -18,7 +18,7 @@ interface Price {
   /** Dollars for one `unit`. */
   readonly dollars: number;
   readonly unit: keyof typeof UNITS;
-  /** How many a month the plan includes. */
+  /** The amount that the plan includes each month. */
   readonly included: number;
   /** Whether a part of a `unit` costs its share, or as much as a whole one. */
   readonly billed: "in-proportion" | "rounded-up";

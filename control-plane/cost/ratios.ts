@@ -1,7 +1,10 @@
 // Estimates the usage (calls, rows, billed time) that client requests cause at any load. `test/cost/` measures it at
 // some loads, and this file interpolates between them.
 
-/** The average usage that a thousand client requests cause. */
+/**
+ * The average usage that a thousand client requests cause. `shard`, `lease`, `shield`, `hub`, `meter` and `alarm` count
+ * requests to Durable Objects.
+ */
 export interface Ratios {
   /** Responses from copies in the client's data centre, which cost no request to an object. */
   readonly edgeHits: number;
@@ -15,7 +18,7 @@ export interface Ratios {
   readonly hub: number;
   readonly meter: number;
   readonly alarm: number;
-  /** Requests that Workers and objects send: not billed, but limited for each request. */
+  /** Subrequests of Workers and Durable Objects. They are not billed, but limited for each request. */
   readonly subrequests: number;
   /** Seconds for which objects are billed, all together. */
   readonly activeSeconds: number;
