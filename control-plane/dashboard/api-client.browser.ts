@@ -26,9 +26,9 @@ export interface ControlApi {
 }
 
 export interface TailListener {
-  /** Lines that arrived together. */
+  /** Receives events that arrived together. */
   onEvents(events: readonly PageTailEvent[]): void;
-  /** The stream broke, and is requested again. */
+  /** Called when the stream has broken, before it is requested again. */
   onBreak(): void;
 }
 
@@ -60,7 +60,7 @@ async function request<Value>(
   const outcome = await callApi(endpoint, call);
   if (outcome.kind === "unreachable") return failed(NO_RESPONSE);
   const { status } = outcome;
-  // The API never redirects: this is Cloudflare Access, which sends the person to its login page.
+  // Status 0 is a redirect. The API sends none, so this is Cloudflare Access sending the user to its login page.
   if (status === 0) return failed(SESSION_OVER);
   const json = outcome.kind === "response" ? parseJson(outcome.text) : outcome.json;
   if (json === undefined) return failed(invalid(status, `The answer to ${path} is not JSON (SyntaxError).`));
@@ -73,8 +73,8 @@ async function request<Value>(
 }
 
 /**
- * The API ends the tail's stream after some minutes, and it is then continued where it ended. A broken stream is
- * requested again a few times; requests made meanwhile are not shown.
+ * Follows the live tail. The API ends each stream after some minutes, and the next resumes there. A broken stream is
+ * retried a few times, and requests made meanwhile are not shown.
  */
 async function followTail(
   endpoint: ApiEndpoint,

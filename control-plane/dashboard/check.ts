@@ -30,8 +30,8 @@ export interface Shapes {
 }
 
 /**
- * The first error in `value` as the response `name`, with its location, such as `regions[2].status`; undefined if it is
- * valid.
+ * Validates `value` against the schema `name`. Returns the first error with its location, such as `regions[2].status`,
+ * or undefined.
  */
 export const errorIn = (value: unknown, name: ResponseName, shapes: Shapes): string | undefined =>
   findError(value, shapes.responses[name], "", shapes);

@@ -1,22 +1,21 @@
-// The actions available to views. A view receives the state and these controls only: it neither calls the API nor keeps
-// state, so every view is a function of the state.
+// The actions available to views. A view receives only the page's state and these controls, and never calls the API
+// itself.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Choices } from "./site.ts";
 import type { Action } from "./state.ts";
 
 export interface PageControls {
-  /** Changes the page's state only. */
+  /** Changes the page's state without calling the API. */
   dispatch(action: Action): void;
   signIn(token: string): void;
   signOut(): void;
-  /** Drains or undrains the region. */
   setDrained(region: RegionId, drained: boolean): void;
-  /** Submits the form, unless it is empty. */
+  /** Submits the purge form, unless it is empty. */
   purge(): void;
-  /** Requests a dry run of the form. */
+  /** Requests a dry run of the purge form. */
   dryRun(): void;
-  /** Changes what the site's panels show. */
+  /** Changes display choices, such as the period or the sort order. */
   choose(choice: Partial<Choices>): void;
   /**
    * Opens the dialog that explains the URL or path `text`, for a visitor in the place `from`. An empty text closes the
@@ -27,7 +26,7 @@ export interface PageControls {
   purgeOpened(): void;
   /** Requests the open receipt again. */
   readReceipt(): void;
-  /** Saves the open receipt as a file, whole and current. */
+  /** Fetches the open receipt again, and saves it as a file. */
   downloadReceipt(): void;
   closeReceipt(): void;
   /** Shows requests as they happen, by the current filters, until `pause`. */

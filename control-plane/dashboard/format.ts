@@ -3,7 +3,7 @@
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 
-/** Stands for what was not measured. */
+/** The placeholder for a value that was not measured. */
 export const UNKNOWN = "–";
 
 /** Three significant digits, without an exponent: `0.42`, `7.31`, `42.0`, `731`. */
@@ -13,7 +13,7 @@ function significant(value: number): string {
   return value.toFixed(2);
 }
 
-/** `value` in the largest unit in which it is at least 1; counts in the first unit stay whole. */
+/** Formats `value` in the largest unit in which it is at least 1. A count in the smallest unit has no decimals. */
 function scaled(value: number, kind: "count" | "measure", base: number, units: readonly string[]): string {
   let unit = 0;
   let scaledValue = value;
@@ -44,9 +44,7 @@ export function formatBytes(value: number | undefined): string {
     : scaled(Math.round(value), "count", 1024, [" B", " KiB", " MiB", " GiB", " TiB", " PiB"]);
 }
 
-/**
- * A ratio from 0 to 1 in percent with one decimal. Only 1 is `100 %` and only 0 is `0 %`: rounding never yields them.
- */
+/** Formats a ratio (0 to 1) in percent with one decimal. It is never rounded to `0 %` or `100 %`. */
 export function formatRatio(ratio: number | null | undefined): string {
   if (ratio === undefined || ratio === null) return UNKNOWN;
   if (ratio <= 0) return "0 %";
@@ -97,6 +95,6 @@ export const formatMinute = (at: EpochMillis): string => minutes.format(at);
 
 const weekday = new Intl.DateTimeFormat("en", { weekday: "long" });
 
-/** The time of day, after the weekday if that is not today. */
+/** The time of day, preceded by the weekday unless `at` is today. */
 export const formatMoment = (at: EpochMillis, now: EpochMillis): string =>
   formatDate(at) === formatDate(now) ? formatMinute(at) : `${weekday.format(at)} ${formatMinute(at)}`;

@@ -10,18 +10,18 @@ export const DASHBOARD_LIMITS = {
    * Object requests an hour.
    */
   dashboardIdleRegionMillis: 30_000,
-  /** Request timeout: a later response would be five refreshes old. */
+  /** The timeout of an API request. A later response would be five refreshes old. */
   dashboardResponseMillis: 10_000,
   /**
    * The period over which current rates are averaged. Regions report in batches, so rates over a shorter period would
    * jump with each batch.
    */
   dashboardRecentMillis: 10_000,
-  /** Receipts listed: as many as the panel shows with a little scrolling. */
+  /** How many purges are listed: as many as the panel shows with a little scrolling. */
   dashboardPurges: 20,
   /**
-   * How many times a new purge's receipt is polled. That takes five seconds, after which the purge is applied or needs
-   * attention.
+   * How many times a new purge's receipt is polled, and the interval. After these five seconds the purge is applied or
+   * needs attention.
    */
   dashboardReceiptTries: 20,
   dashboardReceiptMillis: 250,
@@ -38,12 +38,12 @@ export const DASHBOARD_LIMITS = {
    * The live tail's stream counts as broken after this much silence. The API sends a line at least every five seconds.
    */
   dashboardTailSilenceMillis: 15_000,
-  /** Reconnections of a stream in a row, and the pause before each. */
+  /** How many times in a row the live tail reconnects, and the pause before each attempt. */
   dashboardTailTries: 5,
   dashboardTailRetryMillis: 2_000,
-  /** Rows in each list of what is requested most: on a phone each takes a quarter of the screen. */
+  /** The most rows in each list of top URLs, routes and the like. On a phone each takes a quarter of the screen. */
   topRows: 10,
-  /** The most rows in the table of URLs. Its search finds the other URLs. */
+  /** The most rows in the table of URLs, whose search finds the rest, and in the list of versions beside the map. */
   urlRows: 20,
   versionRows: 4,
   /**

@@ -6,7 +6,7 @@ import type { Coordinates } from "../../config/runtime/geo/regions.ts";
 /** A point in the map's SVG coordinates. */
 export type MapPoint = readonly [x: number, y: number];
 
-/** In units of the map: how far the line ends from the middle of a dot, and the length of its arrow. */
+/** The gap between a line's end and a dot's centre, and the arrowhead's length, in SVG units. */
 const CLEARANCE = 11;
 const ARROW = 9;
 /** How far a line curves sideways, as a share of its length. */
@@ -47,7 +47,7 @@ const text = ([x, y]: MapPoint): string => `${x.toFixed(1)} ${y.toFixed(1)}`;
 
 export type LabelSide = "below" | "left" | "right";
 
-/** In units of the map: labels below dots this far apart do not overlap. */
+/** The distances, in SVG units, from which labels below two dots do not overlap. */
 const NEAR_X = 70;
 const NEAR_Y = 40;
 

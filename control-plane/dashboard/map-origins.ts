@@ -4,7 +4,10 @@
 
 import type { MapPoint } from "./map-layout.ts";
 
-/** In units of the map: points this close overlap on a phone, and a marker moves this far aside. */
+/**
+ * Points closer than `NEAR` overlap on a phone. A marker that would cover a region is moved by `ASIDE`. Both are SVG
+ * units.
+ */
 const NEAR = 36;
 const ASIDE = 58;
 const LABEL_CHARACTERS = 14;
@@ -68,7 +71,7 @@ export function originMarkers(
   return markers;
 }
 
-/** The first spot around a place that is clear of all other points, or else the clearest. */
+/** The first spot around a place that is clear of the `taken` points, or else the one farthest from them. */
 function beside([x, y]: MapPoint, taken: readonly MapPoint[]): MapPoint {
   const clearance = (spot: MapPoint): number => Math.min(ASIDE - 1, ...taken.map((point) => distance(point, spot)));
   return DIRECTIONS.map((angle): MapPoint => [x + ASIDE * Math.cos(angle), y + ASIDE * Math.sin(angle)]).reduce(

@@ -20,7 +20,10 @@ export interface NetworkHealth {
   readonly cutLinks: readonly CutLink[];
 }
 
-/** One flow for each region that contacts an origin. It is `direct` if that region has lost all its shields. */
+/**
+ * Groups a path's live regions by the region that contacts the origin for them. A flow is `direct` if that region has
+ * lost all its shields.
+ */
 export function flowsOf({ regions }: MissPath, { healths, cutLinks }: NetworkHealth): readonly MissFlow[] {
   const viaOf = ({ region, shields }: MissPath["regions"][number]): string => {
     const isCut = (shield: string): boolean => cutLinks.some(({ from, to }) => from === region && to === shield);
@@ -36,7 +39,7 @@ export function flowsOf({ regions }: MissPath, { healths, cutLinks }: NetworkHea
   });
 }
 
-/** A path's name: its origin, and its residency if it has one. */
+/** The name of a path of misses: its origin, and the regions that a residency rule limits it to. */
 export const pathName = ({ origin, isRestricted, regions }: MissPath): string =>
   isRestricted ? `${origin} (only in ${regions.map(({ region }) => region).join(", ")})` : origin;
 

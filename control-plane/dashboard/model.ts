@@ -29,12 +29,12 @@ export type PageTailEvent = Responses["tailLine"];
 export type ConfigVersions = Responses["config"];
 
 /**
- * `drained`: serves no clients, by command. `unreachable`: did not respond. `lost`: responds to no other region either.
+ * A region's possible states. `drained`: an operator took it out of service. `unreachable`: it did not respond to the
+ * API. `lost`: no other region reaches it either.
  */
 export const HEALTHS = ["live", "drained", "unreachable", "lost"] as const;
 export type PageHealth = (typeof HEALTHS)[number];
 
-/** A region's health, given the lost regions. */
 export function healthOf({ id, status, drained }: Region, lost: readonly LostRegion[] = []): PageHealth {
   if (lost.some(({ region }) => region === id)) return "lost";
   if (status === "unreachable") return "unreachable";
@@ -67,7 +67,7 @@ export const furtherScopesOf = (purge: Purge): number =>
 /** A failed request, as an RFC 9457 problem. `status` 0: no response arrived. */
 export interface PageProblem {
   readonly status: number;
-  /** Absent if something other than the API has responded, such as a firewall. */
+  /** The API's error code. Absent if something else responded, such as a firewall. */
   readonly code?: string;
   readonly title: string;
   readonly detail?: string;

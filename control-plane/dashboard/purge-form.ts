@@ -13,7 +13,6 @@ const LIST_KINDS = Object.keys(USUAL) as ListKind[];
 export type { ListKind };
 export type ScopeKind = ListKind | "everything";
 
-/** The state of a submission. */
 export type FormSubmission =
   | { readonly kind: "editing" }
   | { readonly kind: "sending" }
@@ -31,8 +30,8 @@ export interface PurgeForm {
   readonly refill: boolean;
   readonly reason: string;
   /**
-   * Identifies the attempt, so that pressing the button again after a lost response repeats the same purge. Absent
-   * until first sent, and after any edit.
+   * Lets the API recognize a retry, so that a second click after a lost response creates no second purge. Absent until
+   * first sent, and after any edit.
    */
   readonly idempotencyKey?: string;
   readonly submission: FormSubmission;
@@ -101,7 +100,7 @@ const NOUNS: Readonly<Record<ListKind, readonly [one: string, many: string]>> = 
 export const listWarnings = (form: PurgeForm): string[] =>
   listsOf(form.text).warnings.map(({ field, detail }) => `In the ${NOUNS[field][1]}, ${detail}.`);
 
-/** The button's text: `2 URLs and 1 tag`, `everything`, or empty. */
+/** The scopes as the purge button names them: `2 URLs and 1 tag`, `everything`, or empty. */
 export function summaryOf(form: PurgeForm): string {
   if (form.kind === "everything") return "everything";
   const isRefused = listProblem(form) !== undefined;
@@ -122,7 +121,10 @@ export interface FieldError {
   readonly detail: string;
 }
 
-/** The problem's errors by field: `/urls/1` is the second value of the list, which may be on a later line. */
+/**
+ * Assigns the API's errors to the form's fields and lines. `/urls/1` is the second URL, which need not be on the second
+ * line.
+ */
 export function fieldErrors(form: PurgeForm, problem: PageProblem): readonly FieldError[] {
   return problem.errors.map(({ pointer, detail }) => {
     const [, name = "", index] = pointer.replace(/^#/, "").split("/");
@@ -158,7 +160,7 @@ export function progressOf(purge: Purge): string {
   return `applied in ${done} of ${formatPlural(purge.regions.length, "region")}`;
 }
 
-/** The refill after the purge with this id. It has no result while it runs. */
+/** The refill that follows the purge `id`. `result` is absent while it runs. */
 export interface FormRefill {
   readonly id: string;
   readonly result?: RefillResult;

@@ -16,7 +16,7 @@ export interface Rates {
   readonly requestsPerSecond: number;
   readonly originPerSecond: number;
   readonly originFailuresPerSecond: number;
-  /** Responses that a cache in front of an origin gave. */
+  /** Responses that came from another cache in front of an origin. */
   readonly originCacheHitsPerSecond: number;
   readonly originFailoversPerSecond: number;
 }

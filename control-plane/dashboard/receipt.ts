@@ -34,7 +34,7 @@ export const openReceiptOf = (response: PageResult<Purge>): PageResult<OpenRecei
 /** The name of the downloaded file. */
 export const receiptFileName = (id: string): string => `receipt-${id}.json`;
 
-/** Why there is no receipt, if a retry would not help. */
+/** The message for an unknown or expired receipt. Undefined for other problems, where a retry may help. */
 export function missingReceiptText({ status }: PageProblem): string | undefined {
   if (status === 404) return "No purge with this id was found. Check the link, and that your token covers its site.";
   if (status === 410) return "This purge is older than the log, so its receipt is gone. The purge stays in effect.";
@@ -49,7 +49,10 @@ export const RECEIPT_STATES = {
   partial: { tone: "warn", name: "Partial", meaning: "A region is unreachable. The purge is sent until it arrives." },
 } as const;
 
-/** The state's meaning. A soft purge lets caches serve the old responses while they revalidate. */
+/**
+ * Explains the receipt's state. A complete soft purge has its own text, since caches may still serve the old responses
+ * while they revalidate.
+ */
 export const meaningOf = ({ state, soft }: Purge): string =>
   soft && state === "complete" ? "The old responses are stale everywhere." : RECEIPT_STATES[state].meaning;
 
@@ -57,7 +60,7 @@ export const meaningOf = ({ state, soft }: Purge): string =>
 export interface TimelineRow {
   readonly region: string;
   readonly tone: "good" | "warn" | "bad";
-  /** Its place on the axis, from 0 to 1. Absent if the region has reported no time. */
+  /** The region's position on the time axis, from 0 to 1. Absent if it reported no time. */
   readonly position?: number;
   /** How long after acceptance the region applied the purge, or else the region's state. */
   readonly label: string;

@@ -13,7 +13,7 @@ export type RefreshMode = { readonly kind: "live" } | { readonly kind: "idle"; r
 /** The number of regions that is assumed until the API has listed them: as many as `init` writes. */
 const USUAL_REGIONS = 5;
 
-/** The pause between two refreshes of a deployment with so many regions. */
+/** The pause between two refreshes. In idle mode it grows with the number of regions. */
 export const refreshPause = (mode: RefreshMode["kind"], regions = USUAL_REGIONS): Millis =>
   millis(
     mode === "live" ? DASHBOARD_LIMITS.dashboardRefreshMillis : regions * DASHBOARD_LIMITS.dashboardIdleRegionMillis,

@@ -7,7 +7,7 @@ import { failuresOf } from "../api/observe/site-problem.ts";
 import { formatBytes, formatCount, formatMillis, formatRatio } from "./format.ts";
 import type { SiteTraffic, UrlRow } from "./model.ts";
 
-/** What the person has chosen to see. */
+/** The user's display choices: period, filters and sort order. */
 export interface Choices {
   readonly hours: "1" | "24";
   readonly content: "all" | "page" | "file";
@@ -49,18 +49,18 @@ export function chosenUrls({ urls }: SiteTraffic, { content, site, search, order
     .sort((a, b) => WORST_FIRST[order](b) - WORST_FIRST[order](a));
 }
 
-/** Decodes the letters and digits of other scripts. Spaces and control characters stay escaped. */
+/** Decodes a URL's percent-encoded non-ASCII letters and digits. Spaces and control characters stay escaped. */
 const readable = (url: string): string =>
   url.replace(/(?:%[89a-f][0-9a-f])+/gi, (escaped) => {
     const text = new URLSearchParams(`=${escaped}`).get("") ?? "";
     return /^[\p{L}\p{M}\p{N}]+$/u.test(text) ? text : escaped;
   });
 
-/** A URL for people: the path alone if it is of the main site. */
+/** A URL for display. URLs of the first site lose their scheme and host. */
 export const nameOfUrl = (url: string, [site]: readonly string[]): string =>
   readable(url.slice(0, pathStart(url)) === site ? url.slice(site.length) : url).replace(/\?$/, "?…");
 
-/** The URL that a person means by a path, by a site's host and a path, or by a whole URL. */
+/** Expands user input (a path, a known host with a path, or a whole URL) to a URL. */
 export function urlFor(text: string, sites: readonly string[]): string {
   const written = text.trim().replace(/\?…$/, "?");
   if (/^https?:\/\//i.test(written)) return written;
@@ -68,10 +68,9 @@ export function urlFor(text: string, sites: readonly string[]): string {
   return site ? `${new URL(site).protocol}//${written}` : `${sites[0] ?? ""}/${written.replace(/^\//, "")}`;
 }
 
-/** The hit ratio of some requests. */
 export const formatHits = (counts: HitCounts): string => formatRatio(hitRatioOf(counts));
 
-/** The two counts behind a hit ratio. */
+/** The counts behind a hit ratio: `80 of 100 requests`. */
 export const hitsText = (counts: HitCounts): string =>
   `${formatCount(counts.hits)} of ${formatCount(eligibleOf(counts))} requests`;
 

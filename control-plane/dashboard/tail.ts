@@ -27,7 +27,7 @@ export interface TailState {
     | { readonly kind: "failed"; readonly problem: PageProblem };
   /** Regions that do not respond to the stream at the moment. */
   readonly silent: readonly RegionId[];
-  /** Newest first. */
+  /** The latest requests, newest first. */
   readonly requests: readonly PageTailRequest[];
   /** Matching requests that are not shown because there were too many. */
   readonly omitted: number;

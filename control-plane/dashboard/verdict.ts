@@ -55,7 +55,7 @@ export function verdictOf(state: PageState, silence: string): PageVerdict {
   };
 }
 
-/** Without an alert, a site is reported as up only if it has recently served a request. */
+/** The verdict if there are no alerts. A site counts as up only if it has recently served a request. */
 function siteVerdictOf(state: PageState): Pick<PageVerdict, "tone" | "sentence"> {
   const traffic = trafficIn(state);
   if (traffic === undefined) return { tone: "unknown", sentence: "Your site's state is not known yet" };

@@ -1,6 +1,5 @@
-// The dashboard's views, in the order of its navigation, and their addresses: `#purges`, or `#site?url=…` and
-// `#purges?receipt=…` with a URL or a receipt that is open above the view. So all can be linked, and the browser's
-// back button works.
+// The dashboard's views, in the order of its navigation, and their addresses, such as `#purges`. `#site?url=…` and
+// `#purges?receipt=…` also open a dialog. So everything can be linked, and the browser's back button works.
 
 /** Each view's title, and the API calls that only it needs: `top` stands for `GET /v1/top`. */
 export const VIEWS = {
@@ -37,7 +36,7 @@ export function addressOf(fragment: string): Address {
   return { view, url: url || undefined, from: from || undefined };
 }
 
-/** The fragment of an address. */
+/** The URL fragment that opens an address. */
 export const linkTo = ({ view, url, from }: Address): string =>
   url ? `#${view}?${new URLSearchParams({ url, ...(from && { from }) })}` : `#${view}`;
 

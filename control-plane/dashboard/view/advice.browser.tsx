@@ -11,7 +11,6 @@ import {
 } from "../../../config/runtime/explain/advice.ts";
 import { prose } from "./prose.browser.tsx";
 
-/** A list with an item for each piece of advice. */
 export function adviceList(all: readonly Advice[]): JSX.Element {
   return (
     <ul class="advice-list">

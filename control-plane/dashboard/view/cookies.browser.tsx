@@ -1,5 +1,5 @@
-// The cookies that cost hits, and what their comparisons have shown.
-// Names come from clients: they are shown as text and never as markup.
+// Lists the cookies that cause misses, and whether the origin's pages differed with them. Names come from clients: they
+// are shown as text and never as markup.
 
 import type { JSX } from "preact";
 import { COOKIE_VERDICT_TEXTS } from "../../api/observe/cookie-verdicts.ts";
@@ -16,7 +16,7 @@ const counted = (name: string, countOf: (cookie: CookieRow) => number): PageColu
   cell: (cookie) => formatCount(countOf(cookie)),
 });
 
-/** The panel, or none if no cookie has cost a hit. */
+/** The cookies panel, or none if no cookie has caused a miss. */
 export function cookiePanels({ cookies = [] }: TopLists): readonly JSX.Element[] {
   if (cookies.length === 0) return [];
   const title = "Cookies that cost hits";

@@ -28,7 +28,7 @@ export const field = ({ id, name, value, example, wide }: FieldOf, onInput?: (va
   </div>
 );
 
-/** A handler for a form's submission, which the browser must not send itself. */
+/** Makes a submit handler that passes the form's values to `handle`, instead of letting the browser send them. */
 export const submitted =
   (handle: (values: FormData) => void) =>
   (event: SubmitEvent): void => {

@@ -27,7 +27,7 @@ function quoted(text: string): ComponentChild {
 
 const QUANTITY = /(\d[\d.]* (?:%|m?s\b|(?:[KMGTP]i)?B\b))/;
 
-/** Text in which no line ends between a number and its unit. */
+/** Renders text so that no line breaks between a number and its unit. */
 export const withWholeQuantities = (text: string): ComponentChild[] =>
   text.split(QUANTITY).map((part, index) => (index % 2 === 1 ? quantity(part) : part));
 

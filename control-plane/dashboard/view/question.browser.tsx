@@ -32,7 +32,7 @@ function wordingOf(question: OpenQuestion): Wording {
   }
 }
 
-/** The dialog, if there is a question. */
+/** The confirmation dialog, if an action awaits confirmation. */
 export function questionDialog({ question }: PageState, controls: PageControls): JSX.Element | false {
   if (question === undefined) return false;
   const { title, text, yes } = wordingOf(question);

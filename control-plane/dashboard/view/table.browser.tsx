@@ -28,7 +28,7 @@ interface TableOf<Row> {
   readonly empty: string;
 }
 
-/** The table, or a sentence in its place. */
+/** Renders the table, or a sentence if it is loading or empty. */
 export function table<Row>({ label, columns, rows, keyOf, classOf, empty }: TableOf<Row>): JSX.Element {
   if (rows === undefined || rows.length === 0) return <p class="empty">{rows ? empty : "Loading."}</p>;
   const [first, ...others] = columns;
@@ -67,7 +67,7 @@ export function table<Row>({ label, columns, rows, keyOf, classOf, empty }: Tabl
   );
 }
 
-/** A table's cell ignores a maximum width, so a name needs a box of its own. */
+/** A cell's content. Table cells ignore a maximum width, so a name is wrapped in a `span`. */
 function contentOf<Row>({ kind, cell }: PageColumn<Row>, row: Row): ComponentChildren {
   return kind === "name" ? <span>{cell(row)}</span> : cell(row);
 }
@@ -81,7 +81,7 @@ export const withDot = (text: string, remark?: string): JSX.Element => (
   </>
 );
 
-/** What to show for a response: its value, why there is none, or that it is awaited. */
+/** Renders an API response with `show`, or else its error, or "Loading." */
 export function whenLoaded<Value>(
   response: PageResult<Value> | undefined,
   show: (value: Value) => JSX.Element,
@@ -90,7 +90,6 @@ export function whenLoaded<Value>(
   return response.kind === "value" ? show(response.value) : <p class="error">{explain(response.problem)}</p>;
 }
 
-/** A panel with a heading. */
 export function panel(id: string, title: string, content: ComponentChildren, note?: string): JSX.Element {
   return (
     <section key={id} class={`panel ${id}`} aria-labelledby={`${id}-title`}>

@@ -30,7 +30,6 @@ function project(place: Coordinates): readonly [x: number, y: number] {
   return [translate[0] + scale * x, translate[1] - scale * y];
 }
 
-/** The panel with the map and its legend. */
 export const mapPanel = (state: PageState): JSX.Element => <MapPanel key="map" state={state} />;
 
 function MapPanel({ state }: { readonly state: PageState }): JSX.Element {

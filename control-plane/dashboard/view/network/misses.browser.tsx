@@ -1,5 +1,5 @@
-// The path of a miss on the map: lines from regions to their shield and on to the origin, and the same in words. The
-// lines of many origins would cover each other, so the reader then chooses one.
+// Draws the path of a miss on the map, from regions to their shield and on to the origin, and describes it in words.
+// With many origins the lines would overlap, so the user chooses one.
 
 import type { JSX } from "preact";
 import type { Coordinates } from "../../../../config/runtime/geo/regions.ts";
@@ -17,7 +17,7 @@ const MAX_LABELLED_MARKERS = 5;
 /** The menu entry that shows all paths at once. No path has this name. */
 const ALL = "all paths";
 
-/** What the map shows of misses. */
+/** The data for drawing the paths of misses on the map. */
 export interface Misses extends Pick<MissPaths, "origins" | "omittedPaths"> {
   readonly choices: readonly string[];
   readonly choice: string;

@@ -1,5 +1,5 @@
-// Each shard's share of its region's keys, beside the fill and the evictions of its caches. A region may have hundreds
-// of shards, so each region is a bar that opens to its table.
+// Shows each shard's share of its region's keys, and its caches' usage and evictions. A region may have hundreds of
+// shards, so it appears as a bar that expands to a table.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useRef } from "preact/hooks";
@@ -26,7 +26,7 @@ const MIN_LABELLED_SHARE = 0.07;
 export const shardsPanel = (state: PageState): JSX.Element => <ShardsPanel key="shards" state={state} />;
 
 function ShardsPanel({ state: { regions, sample } }: { readonly state: PageState }): JSX.Element {
-  // The first region with figures is open. It is chosen once, so that no refresh closes what the user is reading.
+  // The region whose table starts expanded: the first with figures. It is chosen once, so that no refresh collapses it.
   const opened = useRef<string | undefined>(undefined);
   const known = regions?.filter(({ ring }) => ring);
   opened.current ??= (known?.find(({ id }) => reportOf(sample, id)?.caches?.shards.length) ?? known?.[0])?.id;

@@ -10,7 +10,7 @@ import { panel, table, whenLoaded } from "../table.browser.tsx";
 
 type VersionChange = ConfigVersions["changes"][number];
 
-/** A region's version, with a remark unless it is simply in force. */
+/** A region's configuration version, with a remark if it is a canary, or is changing or kept. */
 export function versionIn(id: string, { responses: { config } }: PageState): ComponentChildren {
   const { regions = [], trial: canary } = config?.kind === "value" ? config.value : {};
   const { version = "–", state = "in-force", reason } = regions.find(({ region }) => region === id) ?? {};
@@ -18,7 +18,7 @@ export function versionIn(id: string, { responses: { config } }: PageState): Com
   return [version === "0" ? "deployed" : version, <small key="remark">{remarks.filter(Boolean).join(", ")}</small>];
 }
 
-/** The panel with the latest changes. */
+/** The panel with the latest changes of the configuration. */
 export function versionsPanel(state: PageState): JSX.Element {
   const list = whenLoaded(state.responses.config, ({ changes, versions }) =>
     table<VersionChange>({

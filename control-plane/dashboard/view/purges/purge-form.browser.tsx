@@ -195,7 +195,6 @@ function scopeField(form: PurgeForm, errors: readonly FieldError[], controls: Pa
   );
 }
 
-/** The reason, recorded in the log. */
 function reasonField(form: PurgeForm, errors: readonly FieldError[], controls: PageControls): JSX.Element {
   const own = errors.filter(({ field }) => field === "reason");
   return (

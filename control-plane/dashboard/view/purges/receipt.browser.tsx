@@ -64,8 +64,8 @@ export function receiptDialog(state: PageState, controls: PageControls): JSX.Ele
 const problemText = (problem: PageProblem): string => missingReceiptText(problem) ?? explain(problem);
 
 /**
- * Whether the dialog needs a Refresh button: a retry may help, or the purge is incomplete and not in the list, which
- * updates itself.
+ * Whether the dialog needs a Refresh button: after a failure that a retry may fix, or for an incomplete purge that the
+ * regularly refreshed list lacks.
  */
 function needsRefresh({ opened: { receipt }, purges }: PageState): boolean {
   if (receipt === undefined) return false;

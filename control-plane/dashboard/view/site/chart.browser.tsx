@@ -21,7 +21,7 @@ interface ChartProps {
   readonly lines: readonly ChartLine[];
   readonly format: (value: number | undefined) => string;
   readonly isCount: true | undefined;
-  /** Fixed upper bound; otherwise derived from the data. */
+  /** The top of the y axis; if undefined, it follows the data. */
   readonly max: number | undefined;
   readonly label: string;
 }
@@ -99,7 +99,7 @@ function options(now: () => ChartProps, element: HTMLElement): Omit<uPlot.Option
         grid: { show: false },
         values: (_plot, ats) => ats.map((at) => formatMinute(epochMillis(at * 1000))),
       },
-      // Labels of an axis are round numbers: `50.0 %` is `50 %` there.
+      // Drop trailing zeros from axis labels: `50.0 %` becomes `50 %`.
       { ...axis, size: 50, space: 28, values: (_plot, all) => all.map((one) => format(one).replace(/\.0+(?!\d)/, "")) },
     ],
     series: [{}, ...lines.map(({ tone }) => drawn(colourOf(tone, element)))],
@@ -131,7 +131,7 @@ function mark(plot: uPlot, instants: readonly string[], colour: string): void {
   plot.ctx.restore();
 }
 
-/** The values under the pointer, in a corner of the chart. */
+/** A uPlot plugin that shows the values under the pointer in a corner of the chart. */
 function readout(now: () => ChartProps): uPlot.Plugin {
   const box = Object.assign(document.createElement("div"), { className: "readout" });
   const setCursor = ({ cursor }: uPlot): void => {

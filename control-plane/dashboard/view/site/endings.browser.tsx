@@ -59,8 +59,8 @@ export function endingsPanel(traffic: SiteTraffic | undefined): JSX.Element {
 const swatch = (ending: Ending): JSX.Element => <i class={`swatch at-${ending}`} />;
 
 /**
- * A legend entry for responses that Meridian made itself. They are listed apart, because they come from neither a cache
- * nor an origin.
+ * A legend entry for requests that neither a cache nor an origin served, such as blocked ones, or whose tier is
+ * unknown.
  */
 const otherPart = ({ ending, requests, share }: EndingPart): JSX.Element => (
   <li key={ending} title={ENDING_TEXTS[ending]}>

@@ -69,8 +69,8 @@ const countsOf = (row: UrlRow): string =>
   `Requests: ${formatCount(row.requests)}. ${row.excluded ? `Excluded: ${formatCount(row.excluded)}. ` : ""}Hits: ${formatHits(row)}. Errors: ${formatCount(failuresOf(row))}. Mean time: ${formatMillis(row.meanMillis)}.`;
 
 /**
- * Says whether the URL is cached, or why not. If the explanation has no recent miss cause, that of the URL's table row
- * is used, which is kept for longer.
+ * Says whether the URL is cached, or why not. If the explanation has no recent miss cause, the URL's table row supplies
+ * it, since rows keep causes for longer.
  */
 function verdict(found: PageExplanation, row: UrlRow | undefined, hasQueries: boolean): JSX.Element {
   const recentCause = found.recentCause ?? row?.mainCause?.cause;

@@ -1,5 +1,5 @@
-// The table of URLs, which can be searched and sorted. Each row opens its URL, and so does the search field for one that
-// has no row. URLs come from clients: they are shown as text and never as markup.
+// The table of URLs, which can be searched and sorted. Each row links to its URL's dialog, and the search field opens
+// that of any URL. URLs come from clients: they are shown as text and never as markup.
 
 import type { JSX } from "preact";
 import { eligibleOf } from "../../../../config/runtime/metrics/hit-ratio.ts";
