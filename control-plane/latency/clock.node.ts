@@ -1,4 +1,4 @@
-// The clock of a process, for requests and runs at fixed times.
+// The real clock, for sending requests and starting runs at fixed times.
 
 import { setTimeout } from "node:timers/promises";
 import { millis } from "../../config/runtime/units.ts";

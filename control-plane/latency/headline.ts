@@ -31,7 +31,10 @@ export function headlineOf(report: LatencyReport): string[] {
   return sentences;
 }
 
-/** `Brazil (128 against 112 ms)`; undefined unless the place is slower in the printed digits. */
+/**
+ * Formats a place that is slower with Meridian: `Brazil (128 against 112 ms)`. Undefined unless the rounded times show
+ * that.
+ */
 function lossOf({ name, series }: PlaceReport, kind: ComparedKind): string | undefined {
   const [wait, direct] = [series[kind], series.direct].map((one) => formatMillis(one?.timeToFirstByte?.p50));
   return Number(wait) > Number(direct) ? `${name} (${wait} against ${direct} ms)` : undefined;

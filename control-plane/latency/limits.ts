@@ -5,11 +5,11 @@ import { MiB } from "../../config/runtime/units.ts";
 export const LATENCY_LIMITS = {
   /** Places per measurement: a longer table is unreadable, and each place takes minutes. */
   latencyPlaces: 64,
-  /** Counted probes for each place and kind: at 100 ms each this is a quarter of an hour for one series. */
+  /** The most counted probes for each place and kind. At 100 ms each, they take a quarter of an hour. */
   latencySamples: 10_000,
   /**
-   * The most `first` probes from each place. It is the fewest that a comparison can evaluate, since each round of them
-   * needs a pause.
+   * The most `first` probes from each place. Each round of them needs a pause, so this is only the minimum that a
+   * comparison needs.
    */
   latencyVisits: 12,
   /** How long a probe waits for a response's head, and for the next part of its body. */

@@ -30,8 +30,8 @@ export async function sendAtRate<Item>(
 }
 
 /**
- * Lends each connection to one request at a time, the one that has been idle longest first, so that none is closed as
- * idle.
+ * Lends each connection to one request at a time. The one that has been idle longest goes first, so that servers close
+ * none as idle.
  */
 export class ConnectionPool<Connection> {
   readonly #idle: Connection[];

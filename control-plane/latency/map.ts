@@ -102,7 +102,7 @@ class MapLabels {
 
   /** A text element near `point`, in the first of eight positions that is free; the one to the right if none is. */
   place([x, y]: readonly [number, number], text: string, className: string): string {
-    // An estimate for bold capitals, the widest characters. If it is too wide, the label only moves.
+    // The width is estimated for bold capitals, the widest characters. An overestimate only moves the label.
     const width = text.length * 7.2 + 4;
     const height = 13;
     const candidates = [

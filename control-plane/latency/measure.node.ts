@@ -1,5 +1,5 @@
 // Executes a plan of probes (timed requests), either with a fixed concurrency or at a fixed rate (`load.ts`). If edges
-// have copies, `first` probes follow. Each round of those waits until the edge's lease has expired, like a new visit.
+// have copies, `first` probes follow. Each round of those starts after a pause, to measure a request without a lease.
 // This file decides neither the order (`plan.ts`) nor what the responses mean (`observation.ts`, `summary.ts`,
 // `notes.ts`).
 
@@ -19,11 +19,11 @@ import { Prober } from "./probe.node.ts";
 import type { LatencyReport } from "./report.ts";
 import { Collector } from "./summary.ts";
 
-/** The pause before each round of visits: longer than an edge's default lease. */
+/** The pause before each round of `first` probes: longer than an edge's default lease. */
 const VISIT_PAUSE_MILLIS = 1_100;
 /**
- * At a fixed rate, one connection is opened for each request in this many seconds. A response may then take that long
- * without delaying another request, and no connection idles until the server closes it.
+ * At a fixed rate, the number of connections is the rate times this many seconds. A response may then take that long
+ * without delaying another request, and servers close no connection as idle.
  */
 const LATENCY_CONNECTION_SECONDS = 2;
 /** The most connections at a fixed rate. More would only test how many the server accepts. */
@@ -51,7 +51,7 @@ export interface MeasureOptions {
   readonly perSecond?: number;
   /** The clock that times the fixed rate and the pauses; the process's by default. */
   readonly clock?: LoadClock;
-  /** Called after every probe, including those of round 0. The total grows if visits follow. */
+  /** Called after every probe, including uncounted ones. The total grows if `first` probes follow. */
   readonly onProgress: (done: number, total: number) => void;
 }
 
@@ -165,8 +165,9 @@ async function inLanes(plan: readonly Probe[], lanes: number, make: (probe: Prob
 }
 
 /**
- * Returns a function that reports the share of this machine's processor time used since this call, 0 to 1. Comparisons
- * need it: a local run shares the processors with the prober, and a busy machine delays every response.
+ * Returns a function that reports the share of this machine's processor time that all processes have used since this
+ * call, 0 to 1. Comparisons need it: a local run shares the processors with the prober, and a busy machine delays every
+ * response.
  */
 function watchProcessors(): () => number {
   const before = processorTimes();

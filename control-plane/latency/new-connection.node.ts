@@ -10,15 +10,15 @@ import { quantile } from "./compare/quantiles.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import type { ConnectionPhases } from "./report.ts";
 
-/** Connections opened to measure their phases: enough for a median, and few for a server that limits them. */
+/** How many connections are measured: enough for a median, but few enough for a server that limits them. */
 const NEW_CONNECTIONS = 10;
 
-/** One connection's phases: each is the time from the end of the phase before it. Absent if there was none. */
+/** The duration of each phase of one connection. A phase that did not occur is absent. */
 type PhaseTimes = Partial<Record<keyof Omit<ConnectionPhases, "count">, Millis>>;
 
 /**
- * Requests `url` over several new connections, one after another, and returns each phase's median. Undefined if all
- * fail.
+ * Requests `url` over several new connections, one after another, and returns each phase's median. It stops at the
+ * first request that gets no response. Undefined if that is the very first.
  */
 export async function measureNewConnections(
   url: URL,
@@ -27,7 +27,7 @@ export async function measureNewConnections(
   const all: PhaseTimes[] = [];
   for (let made = 0; made < NEW_CONNECTIONS; made++) {
     const times = await connectOnce(url, headers);
-    // No need to report the failure: the other probes meet it too, and report it.
+    // The failure is not reported here: a lasting one also fails the other probes, which report it.
     if (times === undefined) break;
     all.push(times);
   }

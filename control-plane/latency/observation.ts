@@ -36,9 +36,9 @@ export function observe(status: number, headers: ResponseHeaders): Observation {
 }
 
 /**
- * RFC 9211 section 2: members are in the order in which the response passed the caches, from the origin, so the last is
- * the cache nearest to the client. The request ended at the first cache, counted from the client, with a `hit`. If none
- * has one, the request reached the origin, and the member nearest to it has the reason.
+ * Derives the outcome from `Cache-Status`, whose last member is the cache nearest to the client (RFC 9211 section 2).
+ * The request ended at the `hit` nearest to the client. Without a hit it reached the origin, and the member nearest to
+ * the origin has the reason.
  */
 export function cacheOutcome(value: string | undefined): CacheOutcome {
   if (value === undefined) return { kind: "unknown" };
@@ -69,8 +69,8 @@ export function cacheOutcome(value: string | undefined): CacheOutcome {
 }
 
 /**
- * `edge;dur=12.3, origin;dur=4`: each metric's `dur`. Metrics without a finite one are omitted, as are those after the
- * 16th.
+ * Parses `Server-Timing`, such as `edge;dur=12.3, origin;dur=4`. Metrics without a finite `dur` are omitted, as are
+ * those after the 16th.
  */
 export function serverTimings(value: string | undefined): Record<string, number> {
   const timings: Record<string, number> = {};

@@ -17,7 +17,7 @@ export interface ProbePlace {
   readonly origin?: { readonly name: string; readonly path?: string | undefined };
 }
 
-/** The measuring machine, for deployments that place clients by their real address. */
+/** The measuring machine as a place, for deployments that locate clients by their real address. */
 export const HERE: ProbePlace = { name: "here" };
 
 const city = (name: string, country: string, latitude: number, longitude: number): ProbePlace => ({
@@ -57,7 +57,7 @@ const NAME_WORDS = 6;
 /**
  * Reads `JP,New Zealand,203.0.113.7,35.68,139.69`: countries (ISO 3166-1 codes or names), IP addresses, and pairs of
  * latitude and longitude, separated by commas, semicolons or spaces. Two plain numbers in a row are one pair.
- * Repetitions are dropped. `countryForms` is as for `whyNoPlace`.
+ * Repetitions are dropped. `countryForms` is passed to `whyNoPlace` for error messages.
  */
 export function parsePlaces(text: string, countryForms?: string): PlaceList {
   const places = new Map<string, ProbePlace>();
@@ -72,7 +72,7 @@ export function parsePlaces(text: string, countryForms?: string): PlaceList {
   return { kind: "places", places: [...places.values()] };
 }
 
-/** The parts of a list. Words that make a name together are one part, and the longest name wins. */
+/** Splits a list of places. A name of several words stays one part, and the longest matching name wins. */
 function* partsOf(text: string): Iterable<string> {
   const words = [...text.matchAll(PART)];
   for (let at = 0; at < words.length; ) {
@@ -109,7 +109,7 @@ function regionHint(region: RegionId, countryForms: string | undefined): string 
   return `give ${countryForms ?? `a point that it serves, such as ${point} (${name})`}`;
 }
 
-/** One client's place as a value of `Meridian-From`; undefined if the text is none. `XX` is an unknown country. */
+/** Converts one place to a value of `Meridian-From`; undefined if `text` is not a place. `XX` is an unknown country. */
 export function clientPlace(text: string): string | undefined {
   const from = parseMeridianFrom(text);
   if (from.kind === "invalid") return countryNamed(text);

@@ -3,9 +3,9 @@
 // attribute drift to the place.
 
 /**
- * `cold`: a URL never requested before; `warm`: the same URL again, right after another request, like the rest of a
- * page; `first`: that URL after a pause that ends the edge's lease, like a visit's first request; `direct`: the origin
- * itself, without the CDN.
+ * The kinds of probe. `cold`: a URL never requested before. `warm`: a repeated URL right after another request, like
+ * the rest of a page. `first`: that URL after a pause that ends the edge's lease, like a visit's first request.
+ * `direct`: the origin without the CDN.
  */
 export const PROBE_KINDS = ["cold", "warm", "first", "direct"] as const;
 export type ProbeKind = (typeof PROBE_KINDS)[number];
@@ -22,7 +22,6 @@ export interface Probe {
 }
 
 export interface PlanOptions {
-  /** Number of places. */
   readonly places: number;
   readonly kinds: readonly ProbeKind[];
   /** Counted probes for each place and kind. */

@@ -34,7 +34,7 @@ export interface Series {
   readonly times: readonly Millis[];
   /** Responses by cache result: `hit`, `stale hit`, `revalidated`, `miss`, `bypass`, `unknown`. */
   readonly outcomes: Readonly<Record<string, number>>;
-  /** Its hits by where they were served. Absent if there were none. */
+  /** The series' hits by where they were served. Absent if there were none. */
   readonly hitsFrom?: Readonly<Record<HitSource, number>>;
   /** Responses by serving region, if they named one. */
   readonly regions: Readonly<Record<string, number>>;
@@ -53,7 +53,7 @@ export interface Series {
 export interface ConnectionPhases {
   /** How many connections were opened. */
   readonly count: number;
-  /** Looking up the host's address; absent if the URL has an address. */
+  /** The DNS lookup; absent if the URL's host is an IP address. */
   readonly lookup?: Millis;
   readonly tcp?: Millis;
   readonly tls?: Millis;
@@ -63,7 +63,7 @@ export interface ConnectionPhases {
 }
 
 export interface PlaceReport extends ProbePlace {
-  /** The region that served most of its probes through the CDN. */
+  /** The region that served most of this place's probes through the CDN. */
   readonly region?: string;
   /**
    * The results by kind of probe. `direct` is absent if the origin was not measured. `first` is absent at a fixed rate,
@@ -80,13 +80,13 @@ export interface LatencyReport {
   readonly startedAt: EpochMillis;
   readonly tookMillis: Millis;
   readonly samples: number;
-  /** Connections: how many probes could run at a time. */
+  /** How many probes could run at a time, each on its own connection. */
   readonly concurrency: number;
   /** Set if requests were sent at a fixed rate. Then times count from when each request was due. */
   readonly perSecond?: number;
   /** The share of this machine's processors that was in use meanwhile, by any process: 0 to 1. */
   readonly machineBusy: number;
-  /** The phases of a new connection from this machine to `url`. Absent if none could be opened. */
+  /** The phases of a new connection from this machine to `url`. Absent if the first attempt got no response. */
   readonly newConnection?: ConnectionPhases;
   /**
    * `placed`: each probe named its place; `here`: all came from this machine's own address; `globalping`: they came

@@ -23,7 +23,9 @@ export interface ExplainedPlace {
   readonly served?: ApiExplanation;
 }
 
-/** Calls `explain` for each place. Without a response a country has no coordinates, and the map omits it. */
+/**
+ * Calls the control API's `explain` for each place. If that fails, a country gets no coordinates, and the map omits it.
+ */
 export async function explainPlaces(
   places: readonly ProbePlace[],
   url: string,
@@ -49,7 +51,7 @@ export async function explainPlaces(
 export const isTurnedAway = ({ served }: ExplainedPlace): boolean =>
   served?.edgeAnswer !== undefined && served.byCountry?.some((rule) => rule !== "key") === true;
 
-/** The places whose times say nothing about real visitors, because of rules by country. */
+/** Notes on places whose times say nothing about real visitors, because the URL has rules by country. */
 export function notesOnCountries(places: readonly ExplainedPlace[]): string[] {
   const names = (test: (one: ExplainedPlace) => unknown): string =>
     places
@@ -65,7 +67,7 @@ export function notesOnCountries(places: readonly ExplainedPlace[]): string[] {
   ].filter((note) => note !== "");
 }
 
-/** What the times of a local run assume about its origin's distance. */
+/** Notes on what a local run assumes about its origin's distance. */
 export function notesOnOrigin(run: RunRecord | undefined): string[] {
   const { hostname, assumedIn } = run?.distantOrigin ?? {};
   const notes: string[] = [];
@@ -86,8 +88,8 @@ export function notesOnOrigin(run: RunRecord | undefined): string[] {
 }
 
 /**
- * Notes on origins that have no `place` in the configuration file, unless `notesOnOrigin` reports that. None if the
- * file is unusable.
+ * Notes on origins with neither `place` nor `shield` in the configuration file. None if `notesOnOrigin` reports that
+ * already, or if the file is unusable.
  */
 export async function notesOnPlaces(file: string, run: RunRecord | undefined): Promise<string[]> {
   if (run?.distantOrigin?.assumedIn !== undefined) return [];

@@ -161,7 +161,7 @@ function distribution(times: readonly Millis[]): LatencyDistribution {
 
 const medianOf = (values: readonly Millis[]): Millis => distribution(values).p50;
 
-/** To whole microseconds: a clock's further digits are noise. */
+/** Rounds to whole microseconds: further digits are noise. */
 const rounded = (value: Millis): Millis => millis(Math.round(value * 1000) / 1000);
 
 function outcomeName(outcome: CacheOutcome): string {

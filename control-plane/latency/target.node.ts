@@ -7,12 +7,12 @@ import type { ProbePlace } from "./places.ts";
 import { Prober } from "./probe.node.ts";
 import type { ProbeFailure } from "./summary.ts";
 
-/** Timeout for the first look at a target, which a person waits for. */
+/** The timeout for checking a CDN before it is measured. A person waits for that check. */
 const INSPECT_TIMEOUT_MILLIS = 15_000;
 
 /**
- * `placed`: the deployment uses the place that a request names. `here`: it uses the client's address. `unusable`: no
- * request got a response with a 2xx status; `failure` is the first one's.
+ * The result of checking a CDN. `placed`: it uses the place that a request names. `here`: it uses the client's address.
+ * `unusable`: no request got a 2xx, and `failure` is the first failure.
  */
 export type MeasurementTarget =
   | { readonly kind: "placed" }
@@ -24,7 +24,7 @@ const FAR_APART = ["35.68,139.69", "-26.2,28.05", "39.04,-77.49"];
 
 /**
  * Requests `path` as if from three distant places and from `places`. The result is `placed` if different regions serve
- * them, or only some get a 403. So a deployment with one region usually counts as `here`.
+ * them, or if some succeed and the first failure is a 403. So a deployment with one region usually counts as `here`.
  */
 export async function inspectTarget(
   origin: string,
@@ -32,7 +32,7 @@ export async function inspectTarget(
   timeoutMillis: number = INSPECT_TIMEOUT_MILLIS,
   { places = [], host }: { readonly places?: readonly ProbePlace[]; readonly host?: string | undefined } = {},
 ): Promise<MeasurementTarget> {
-  // At once, so that a silent target is reported after one timeout.
+  // Probe in parallel, so that a silent CDN is reported after one timeout.
   const results = await Promise.all(
     [...places.flatMap(({ from }) => from ?? []), ...FAR_APART].map(async (from) => {
       const prober = new Prober(origin, { ...LATENCY_LIMITS, probeTimeoutMillis: timeoutMillis });

@@ -10,7 +10,7 @@ import type { LatencyReport, Series } from "./report.ts";
 /** The caveat shown with the times of a local run. */
 export const EMULATED = "Distances are emulated on this machine, unless the run has --no-delay.";
 
-/** Safe as text and as a quoted attribute's value. */
+/** Escapes text for HTML content or a quoted attribute. */
 export const escapeHtml = (text: string): string =>
   text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 
@@ -37,7 +37,7 @@ export const middleOf = ({ places }: LatencyReport, kind: ProbeKind): number | u
 
 /** The tiers in the order of a request. */
 const TIERS = ["edge", "route", "shard", "shield", "origin"];
-/** Other tiers come last. */
+/** A tier's sort position; unknown tiers come last. */
 const rank = (name: string): number => (TIERS.includes(name) ? TIERS.indexOf(name) : TIERS.length);
 
 /** `edge 3.1, shield 80, origin 74`: each tier's median part, as the responses report it. */
@@ -69,7 +69,7 @@ export function summaryOf(changes: readonly QuantileChange[]): string[] {
   ];
 }
 
-/** `-3 % to +12 %`; a missing end is `?`. */
+/** Formats a change's confidence interval: `-3 % to +12 %`. A missing end is `?`. */
 export function rangeOf({ least, most }: QuantileChange): string {
   const [from, to] = [least, most].map((end) => (end === null ? "?" : percent(end.after / end.before)));
   return `${from} to ${to}`;

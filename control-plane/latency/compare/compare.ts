@@ -33,7 +33,7 @@ export interface QuantileChange extends TimePair {
   /** The lower end of the change's confidence interval; `most` is the upper. Null if there are too few times. */
   readonly least: TimePair | null;
   readonly most: TimePair | null;
-  /** `unclear`: a difference this small may be chance. */
+  /** `unclear` means that the difference may be chance. */
   readonly verdict: "slower" | "faster" | "unclear";
 }
 
@@ -43,7 +43,7 @@ export interface RunComparison {
   readonly lost: readonly { readonly place: string; readonly kind: ProbeKind }[];
 }
 
-/** The probability that any range of a comparison is wrong. */
+/** The greatest probability that any confidence interval of a comparison misses the true change. */
 const ERROR = 0.05;
 
 /**

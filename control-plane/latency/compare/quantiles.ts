@@ -4,7 +4,9 @@
 // smallest time exceeds the other's m-th depends only on the ranks and the sample sizes. So the bound assumes no
 // particular distribution, needs no random numbers, and holds for small samples.
 
-/** The quantile at `share` (0 to 1) of sorted times, by the nearest rank. NaN if there are none. */
+/**
+ * The quantile at `share` (0 to 1) of sorted times. The rank is rounded to the nearest, not up. NaN if there are none.
+ */
 export function quantile(sorted: readonly number[], share: number): number {
   return sorted[rankOf(sorted.length, share) - 1] ?? Number.NaN;
 }
@@ -20,7 +22,7 @@ export interface TimePair {
 /**
  * A lower confidence bound on the median's increase between two sorted samples. It is a pair of times: one at or above
  * the median of `before`, and one at or below that of `after`. If all times became f times as long (1 for no change),
- * the pair's ratio exceeds f with a probability of at most `error`. Undefined if the samples are too small.
+ * the pair's `after / before` exceeds f with a probability of at most `error`. Undefined if the samples are too small.
  */
 export function minIncrease(before: readonly number[], after: readonly number[], error: number): TimePair | undefined {
   const smaller = Math.min(before.length, after.length);
@@ -46,8 +48,8 @@ export function minIncrease(before: readonly number[], after: readonly number[],
 }
 
 /**
- * The probability that the k-th least of `others` times exceeds the m-th least of `count` times from the same
- * distribution: that fewer than k of the others are below it.
+ * The probability that the k-th smallest of `others` times exceeds the m-th smallest of `count` times, if both samples
+ * have the same distribution.
  */
 function precedence(count: number, m: number, others: number, k: number): number {
   // Logarithms, because the first terms of large samples would underflow.

@@ -34,7 +34,7 @@ export function parseSlowdownLimit(text: string): SlowdownLimit | undefined {
   };
 }
 
-/** The changes that a limit is for. */
+/** The changes whose kind and percentile a limit covers. */
 const concernedBy = ({ changes }: RunComparison, { kinds, percentile }: SlowdownLimit): QuantileChange[] =>
   changes.filter((change) => kinds.includes(change.kind) && percentile === change.percentile);
 
@@ -44,7 +44,7 @@ export const exceeding = (comparison: RunComparison, limit: SlowdownLimit): Quan
 
 /**
  * Whether every series that a limit covers could be compared with the earlier run. False if this run has other places
- * or too few responses. Otherwise a build could pass because nothing was compared.
+ * or too few responses. Without this check, a build could pass because nothing was compared.
  */
 export function isChecked(comparison: RunComparison, limit: SlowdownLimit): boolean {
   const concerned = concernedBy(comparison, limit);
@@ -61,8 +61,8 @@ const SATURATED = 0.9;
 const BUSIER = 0.2;
 
 /**
- * Whether the measuring machine had so much to do that a slowdown may be its own. A local run by itself uses about a
- * third of two cores.
+ * Whether the measuring machine was busy enough to have caused a slowdown. A local run by itself uses about a third of
+ * two cores.
  */
 export const isMachineToBlame = (
   before: { readonly machineBusy: number },

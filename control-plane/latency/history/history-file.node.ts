@@ -35,5 +35,5 @@ export async function readHistoryFile(file: string): Promise<string> {
   }
 }
 
-/** The history's file of the installation nearest to `folder`. */
+/** The path of the history in the state folder nearest to `folder`. */
 export const historyFile = (folder: string): string => join(findStateFolder(folder), "latency.jsonl");

@@ -50,7 +50,7 @@ export function historyLine({ v, startedAt, url, perSecond, clients, places }: L
   return JSON.stringify(run);
 }
 
-/** Reads the history. `skipped`: the numbers of lines that are no runs, for instance after a full disk. */
+/** Parses the history. `skipped` has the numbers of invalid lines, for instance after a full disk. */
 export function readHistory(text: string): { readonly runs: readonly PastRun[]; readonly skipped: readonly number[] } {
   const runs: PastRun[] = [];
   const skipped: number[] = [];
@@ -80,7 +80,7 @@ export interface LatencyTrend {
   readonly usualP50?: number;
   /**
    * `slower` or `faster` if the latest p50 is beyond those of all earlier runs. By chance, each happens in at most one
-   * run of twenty. `too-few` if there are fewer than nineteen earlier runs.
+   * run of twenty, however much runs vary. `too-few` if there are fewer than nineteen earlier runs.
    */
   readonly latest: "usual" | "slower" | "faster" | "too-few";
 }
@@ -88,7 +88,7 @@ export interface LatencyTrend {
 /** The fewest earlier runs for a verdict. With these, the latest is the slowest by chance only once in twenty. */
 const EARLIER_RUNS = 19;
 
-/** The trend of every series that the latest run of its URL has, over its last `max` runs. */
+/** For each URL, the trend of every series in its latest run, over at most `max` runs. */
 export function trendsOf(runs: readonly PastRun[], max: number): LatencyTrend[] {
   const groups = Map.groupBy(runs, ({ url, perSecond }) => `${url} ${perSecond}`);
   return [...groups.values()].flatMap((group) => {

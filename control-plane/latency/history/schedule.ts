@@ -4,7 +4,7 @@
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import type { LoadClock } from "../load.ts";
 
-/** Runs now, and then every `interval` counted from now, until `isOver` says so after a run or a wait. */
+/** Calls `run` at once and then every `interval`, until `isOver` returns true after a run or a wait. */
 export async function repeatEvery(
   interval: Millis,
   clock: LoadClock,

@@ -76,7 +76,7 @@ type TestResult = GlobalpingMeasurement["results"][number]["result"];
  */
 function resultOf(result: TestResult): ProbeResult {
   if (!("timings" in result)) {
-    // `offline`: a probe of the first measurement was gone at the second.
+    // The status is `offline` if a probe of the first measurement was gone at the second.
     const source = result.failureSource === undefined ? "" : ` (${result.failureSource})`;
     return { kind: "failed", reason: `the probe reports: ${result.status}${source}` };
   }
@@ -107,7 +107,7 @@ export interface GlobalpingOptions {
 /** Why there is no report, in words for the user: the API refuses, does not respond, or takes too long. */
 class GlobalpingRefusal extends Error {}
 
-/** Measures, or says why not. Never rejects for a failure of the network or the API. */
+/** Runs the measurement, or returns why it failed. Never rejects for a failure of the network or the API. */
 export async function measureByGlobalping(
   options: GlobalpingOptions,
 ): Promise<
