@@ -17,7 +17,7 @@ export function prometheusConfiguration({ url, tokenFile }: ScrapedApi, rulesFil
     rule_files: [rulesFile],
     scrape_configs: [
       {
-        // The alerts name this job.
+        // The rules in alerts.yaml refer to this name.
         job_name: "meridian",
         scheme: protocol.slice(0, -1),
         authorization: { type: "Bearer", credentials_file: tokenFile },

@@ -8,7 +8,7 @@ import { bands, chart, DATA_SOURCE, figure, heading, type PlacelessPanel } from 
 
 // Queries in PromQL that several panels of the Grafana dashboard have in common.
 
-/** The series of a metric in the regions that are chosen at the top of the dashboard. */
+/** A PromQL selector for a metric, limited to the regions that are chosen at the top of the dashboard. */
 const chosen = (name: string, ...selectors: readonly string[]): string =>
   `${name}{${['region=~"$region"', ...selectors].join(",")}}`;
 
@@ -26,7 +26,7 @@ const requests = (by: string, ...selectors: readonly string[]): string =>
 const share = (part: string, whole: string, by = ""): string =>
   `(${requests(by, part)} or 0 * ${requests(by)}) / (${whole} > 0)`;
 
-/** The requests that a hit ratio excludes (config/runtime/metrics/hit-ratio.ts). */
+/** Selectors for the requests that a hit ratio excludes (config/runtime/metrics/hit-ratio.ts). */
 const BLOCKED = 'outcome="refused"';
 const BY_RULE = 'tier="none",outcome="bypass"';
 
@@ -40,10 +40,13 @@ const ERROR_RATIO = share('status="5xx",outcome!="refused"', requests(""));
 const byContent = (...selectors: readonly string[]): string =>
   `sum by (content) (${rate("meridian_content_requests_total", ...selectors)})`;
 
-/** Releases up to 0.22.0 lack this metric. */
+/**
+ * The rate of requests that hit ratios exclude, by content type. It is 0 for releases up to 0.22.0, which lack the
+ * metric.
+ */
 const EXCLUDED_BY_CONTENT = `sum by (content) (${rate("meridian_content_excluded_requests_total")}) or 0 * ${byContent()}`;
 
-/** The two metrics may arrive in different scrapes, so the ratio is capped. */
+/** The hit ratio by content type. It is capped at 1, because its two metrics may arrive in different scrapes. */
 const HIT_RATIO_BY_CONTENT = `clamp_max((${byContent('hit="yes"')} or 0 * ${byContent()}) / (${byContent()} - (${EXCLUDED_BY_CONTENT}) > 0), 1)`;
 
 const timeToFirstByte = (quantile: number, by: string): string =>
@@ -267,15 +270,18 @@ const PURGES: readonly PlacelessPanel[] = [
   }),
 ];
 
-/** A query for how full each region's fullest shard is. Shards may share their memory, so one stands for its region. */
+/**
+ * A query for how full each region's fullest shard is. Shards may share their memory, so the fullest stands for its
+ * region.
+ */
 const fullest = (cache: "memory" | "disk") => ({
   expr: `max by (region) (${chosen(CACHE_METRICS[cache].used)} / (${chosen(CACHE_METRICS[cache].capacity)} > 0))`,
   legend: `{{region}} ${cache}`,
 });
 
 /**
- * A query suffix that shows 0 before a shard's counter has had its first event, provided that the cache reports its
- * size.
+ * A query suffix that yields 0 if the cache reports its size. Without it, a shard's counters have no series before
+ * their first event.
  */
 const orZero = (cache: keyof typeof CACHE_METRICS): string =>
   cache === "edge" ? "" : ` or on () 0 * sum(${chosen(CACHE_METRICS[cache].capacity)})`;
@@ -352,7 +358,10 @@ const PANELS: readonly PlacelessPanel[] = [
   ...STORAGE,
 ];
 
-/** Numbers the panels and places them from left to right. Those of a row have one height, and fill its 24 columns. */
+/**
+ * Numbers the panels and places them from left to right. The panels of a row must have one height, and fill its 24
+ * columns.
+ */
 function placed(panels: readonly PlacelessPanel[]) {
   let [x, y] = [0, 0];
   return panels.map(({ width, height, json }, index) => {

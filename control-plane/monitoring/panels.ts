@@ -14,7 +14,7 @@ interface PanelSettings {
   readonly queries: readonly PanelQuery[];
 }
 
-/** A panel without its place: `width` in the dashboard's 24 columns, `height` in rows of 30 pixels. */
+/** A panel without its position. `width` is in the dashboard's 24 columns, and `height` in rows of 30 pixels. */
 export interface PlacelessPanel {
   readonly width: number;
   readonly height: number;

@@ -28,7 +28,7 @@ const PACKAGES = [
   "libjs-rickshaw",
 ];
 
-/** A program on the search path or in one of `more`; undefined if there is none. */
+/** The path of a program on the search path or in the folders `more`; undefined if there is none. */
 function findProgram(
   name: string,
   searchPath = process.env.PATH ?? "",

@@ -34,7 +34,7 @@ interface MonitorProgram {
   readonly command: readonly [string, ...string[]];
   readonly environment?: Readonly<Record<string, string>>;
   readonly port: number;
-  /** Responds with 200 once the program is ready. */
+  /** The URL path that responds with 200 once the program is ready. */
   readonly readyPath: string;
   readonly folder: string;
 }
@@ -110,7 +110,7 @@ async function startMonitor(program: MonitorProgram): Promise<RunningMonitor> {
     stdio: ["ignore", log.fd, log.fd],
     env: { ...process.env, ...environment },
   });
-  // A program that cannot be started has no `exit`.
+  // A program that cannot be started emits `error` instead of `exit`.
   const exited = Promise.race([once(child, "exit"), once(child, "error")]).catch((error: unknown) => [error]);
   await log.close();
   let isOver = false;
