@@ -47,8 +47,8 @@ async function zonesOf({ id, call }: Account, routes: readonly PublicRoute[]): P
 }
 
 /**
- * Reads the zones, routes, domains and DNS records of the Worker's present and wanted hosts. `servers` are further
- * hosts whose records are read.
+ * Reads the routes and domains for the Worker's present and wanted hosts, and the DNS records of the wanted ones. It
+ * also reads the records of `servers` that lie in those zones.
  */
 export async function accountHosts(
   account: Account,
@@ -117,7 +117,7 @@ async function recordsOf(
 
 const UNREAD_ZONE = `this login cannot read its zone's routes, which needs ${PERMISSIONS.zones} and ${PERMISSIONS.routes}`;
 
-/** Removes these attachments of `hosts`. Returns the account as it is afterwards, and the reasons of refusals. */
+/** Removes the `unwanted` routes and domains. Returns the hosts afterwards, and the reasons for any refusals. */
 export async function removeAttachments(
   account: Account,
   settings: PlatformSettings,

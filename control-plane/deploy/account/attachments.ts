@@ -24,7 +24,7 @@ export interface Attachment extends PublicRoute {
 export interface AccountHosts {
   readonly attachments: readonly Attachment[];
   readonly zones: readonly { readonly name: string; readonly isActive: boolean; readonly isPartial?: boolean }[];
-  /** The address records of the hosts that wrangler.toml names in full, and of origins with a client certificate. */
+  /** The DNS address records of wrangler.toml's hosts (except wildcards), and of origins with a client certificate. */
   readonly records: readonly { readonly name: string; readonly isProxied: boolean }[];
   /** The hosts whose records could be read, whether they have any or not. */
   readonly lookedUp: readonly string[];
@@ -116,7 +116,10 @@ export function whyNoRequests({ zones, records }: AccountHosts, host: string): s
     : undefined;
 }
 
-/** Routes of other Workers that match a URL. One of them may be more specific, and any precedes a custom domain. */
+/**
+ * Other Workers' routes that match a URL, and so may take its requests: a more specific route wins, and any route wins
+ * over a custom domain.
+ */
 export const rivalsFor = ({ attachments }: AccountHosts, worker: string | undefined, url: URL): Attachment[] =>
   attachments.filter((route) => {
     const path = pathPattern(route);

@@ -1,4 +1,4 @@
-// What an account has of a Worker: whose code it is, its variables, its last migration and the versions that serve.
+// Reads a deployed Worker's state: whose code it is, its variables, its last migration and the versions that serve.
 // `deploy` reads this before and after wrangler runs, because wrangler activates the code before it sets the routes.
 
 import * as z from "zod";

@@ -36,7 +36,8 @@ function isOwn(live: LiveWorker, attached: readonly PublicRoute[], project: Proj
   const hasControl =
     controlHost !== undefined && (recorded === undefined ? has(controlHost) : recorded === controlHost);
   if (listed.length === 0) {
-    // With either setting, a file without routes leaves them to Cloudflare's dashboard, or is about to remove them.
+    // With `routes = []` or `workers_dev`, the lack of routes is deliberate: they are in Cloudflare's dashboard, or
+    // about to be removed.
     const hasChosen = settings.routes !== undefined || settings.workers_dev !== undefined;
     return hasControl || named.some(has) || (hasChosen && recorded === undefined);
   }
@@ -50,7 +51,7 @@ function isOwn(live: LiveWorker, attached: readonly PublicRoute[], project: Proj
   );
 }
 
-/** The lines that say why this project must leave the Worker alone; none if it is its own, or does not exist. */
+/** The refusal to touch a Worker that is not this project's; empty if it is, or does not exist. */
 export function whyForeign(live: LiveWorker, hosts: AccountHosts, project: ProjectHosts): string[] {
   const { settings, controlHost } = project;
   const rename = `change name ${sectionOf(settings)}${settings.nameVariable ? `, and unset ${settings.nameVariable}` : ""}`;

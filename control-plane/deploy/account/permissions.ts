@@ -26,5 +26,5 @@ export function permissionFor(path: string): string {
   return path.includes("/dns_records") ? PERMISSIONS.records : PERMISSIONS.zones;
 }
 
-/** What wrangler needs to set routes. */
+/** A message that names the permissions for setting routes. */
 export const ROUTES_NEED: string = `To set routes, a token needs the permissions ${PERMISSIONS.routes} and ${PERMISSIONS.zones}.`;

@@ -20,7 +20,7 @@ const storedShape = z.object({
   claim: z.object({ url: z.string() }),
 });
 
-/** The account that wrangler has, unless it has expired. It never creates one. */
+/** wrangler's stored temporary account, unless it has expired. Never creates one. */
 export function existingTemporaryAccount(): TemporaryAccount | undefined {
   const file = join(getGlobalConfigPath(), "wrangler-temporary-account.toml");
   const stored = existsSync(file) ? storedShape.safeParse(parseTOML(readTextLeniently(file), file)).data : undefined;

@@ -3,17 +3,16 @@
 
 import { type ArrivalPorts, type ExpectedDeployment, type HostTarget, verdictOn } from "./arrival.ts";
 
-/** A command's two streams. */
+/** A command's standard output and standard error. */
 export type Output = Readonly<Record<"out" | "err", (line: string) => void>>;
 
 export interface Arrivals {
   readonly errors: readonly string[];
-  /** What could not be checked, as clauses for the last line. */
+  /** Clauses that say what could not be verified, for the last line of `deploy`. */
   readonly doubts: readonly string[];
   readonly reached: readonly HostTarget[];
 }
 
-/** The error of a run that has received a signal. */
 export const INTERRUPTED = "The command was interrupted.";
 
 /**

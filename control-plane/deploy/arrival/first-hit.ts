@@ -9,9 +9,9 @@ import { cacheStatusOf, missCauseOf } from "../../doctor/site/misses.ts";
 import { linksOfPage } from "../../site/page-links.ts";
 import { type NoResponse, redirectTarget, type SeenResponse } from "../../site/response.ts";
 
-/** Requests for one URL. The third is usually a hit: the first is a scout, and the second fills the cache. */
+/** The most requests for one URL. The third is usually a hit: the first is a scout, and the second fills the cache. */
 const TRIES = 4;
-/** The most pauses while a new deployment's regions are cut off, which they are until they have heard of each other. */
+/** The most pauses to wait for a new deployment's regions, which are cut off until they have heard from each other. */
 const WAITS = 20;
 const WAIT_MILLIS = 1_000 as Millis;
 /** The most redirects to follow, such as from `/` to `/en/`. */

@@ -10,7 +10,9 @@ import { resolved } from "../../site/response.ts";
 /** The most redirects to follow, such as from `/` to `/en/`. */
 const REDIRECTS = 5;
 
-/** A response's head, with the body of some errors, or why there is none. `code` is the system's or TLS's. */
+/**
+ * A response's status and headers, with the body of some errors, or a connection error with its system or TLS `code`.
+ */
 export type HostResponse =
   | { readonly status: number; readonly headers: Readonly<Record<string, string | undefined>>; readonly body?: string }
   | { readonly code: string; readonly error: ConnectionError };
@@ -18,7 +20,7 @@ export type HostResponse =
 /** Sends a GET with these headers. */
 export type FetchHost = (url: string, headers: Readonly<Record<string, string>>) => Promise<HostResponse>;
 
-/** Where the redirects of a first page end. */
+/** A site's first page, after following its redirects. */
 export interface FirstPage {
   readonly url: string;
   readonly response: HostResponse;
@@ -51,7 +53,7 @@ export async function firstPage(start: string, query: string, fetchHost: FetchHo
 export const statusOf = (page: FirstPage | undefined): number | undefined =>
   page === undefined || page.isLoop || "error" in page.response ? undefined : page.response.status;
 
-/** The cause for a page whose status has become an error. */
+/** The error message for a first page whose status has become an error. */
 function describeChange(before: number, now: number): string {
   const advice = now < 500 ? ": check the origin's url and host, and that no firewall refuses Workers" : "";
   return `its first page answered with ${before} before, and with ${now} through this deployment${advice}`;

@@ -1,6 +1,6 @@
-// The rehearsal: two calls of the control API before `deploy` takes a site's traffic. One purges what Meridian cached
-// for the hosts earlier, and one prefetches their first pages. Each run makes its own token, so any machine that may
-// deploy can rehearse. The token can only purge and prefetch, lasts an hour, and is never shown or stored.
+// The rehearsal: before `deploy` takes a site's traffic, it purges the hosts' old pages and prefetches their first
+// pages, through the control API. Each run makes its own token, so any machine that may deploy can rehearse. The token
+// can only purge and prefetch, lasts an hour, and is never shown or stored.
 
 import { RUN_TOKEN_VARIABLE } from "../../../config/deployment/deployment-check.ts";
 import { hostPattern, type PublicRoute } from "../../../config/deployment/public-routes.ts";
@@ -40,7 +40,7 @@ export interface Rehearsal {
   request(url: string, region: RegionId): Promise<Rehearsed>;
 }
 
-/** The calls of the API at `api`, until `signal`. Undefined if no request may leave this machine. */
+/** A `Rehearsal` that calls `api` until `signal` aborts. Undefined if no request may leave this machine. */
 export function rehearsalAt(api: string, token: string, signal: AbortSignal): Rehearsal | undefined {
   const connect = hostConnector();
   if (connect === undefined) return undefined;
@@ -100,7 +100,7 @@ async function request(client: ApiClient, url: string, region: RegionId): Promis
 /** What a prefetch's status and outcome say about the origin. */
 export function resultOf(status: number, outcome: string): Rehearsed {
   if (status === 502 || status === 504) return { kind: "no-origin", cause: `it answers with ${status}` };
-  // A region that has just started may still be cut off.
+  // An error of Meridian's own says nothing about the origin: a new region may still be cut off.
   return outcome === "error"
     ? { kind: "skipped", cause: `Meridian answers with ${status}` }
     : { kind: "responded", status };

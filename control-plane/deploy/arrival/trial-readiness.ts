@@ -15,7 +15,9 @@ import { type FetchHost, type FirstPage, firstPage, type HostResponse, whyBroken
 
 /** How long a trial gets to start working. Cloudflare's own starter, create-cloudflare, waits as long. */
 const TIMEOUT_MILLIS = 300_000;
-/** Rounds in a row that must have the same result. A right response shows only that one machine has the Worker. */
+/**
+ * How many checks in a row must agree. One good response shows only that one of Cloudflare's machines has the Worker.
+ */
 const STEADY_ROUNDS = 3;
 const PAUSE_MILLIS = 2_000 as Millis;
 /** The least time before a line of progress repeats a cause. A new cause is printed at once. */
@@ -23,9 +25,9 @@ const PROGRESS_MILLIS = 20_000;
 
 const SPREADING_ADVICE = "Cloudflare may need longer";
 const LOG_ADVICE = "The log of the site's Worker may say why. It is under Workers & Pages at dash.cloudflare.com";
-/** Advice for each of Cloudflare's error numbers. */
+/** Advice by Cloudflare's error number. */
 const ERROR_ADVICE: Readonly<Record<string, string>> = {
-  // A host on workers.dev has this number until its Worker has arrived.
+  // A host on workers.dev gives this error until its Worker has arrived.
   1042: SPREADING_ADVICE,
   1101: `The Worker has thrown an exception. ${LOG_ADVICE}`,
   1103: "The account has reached its spending limit for Workers. Raise that limit",
@@ -55,7 +57,7 @@ export type TrialReadiness =
   | { readonly kind: "ready"; readonly hit: readonly string[] }
   | { readonly kind: "broken" | "timeout"; readonly cause: string };
 
-/** What a round has found wrong. Waiting may cure what is `pending`. */
+/** A problem that a check has found. Waiting may cure a `pending` one. */
 interface Finding {
   readonly kind: "pending" | "broken";
   readonly cause: string;
@@ -86,7 +88,10 @@ export async function awaitTrial(trial: ExpectedTrial, ports: TrialPorts): Promi
   }
 }
 
-/** The result on which `STEADY_ROUNDS` rounds agree. Otherwise the trial is still pending. */
+/**
+ * Checks up to `STEADY_ROUNDS` times. Returns the problem, or undefined if all rounds pass. Rounds that disagree give
+ * `pending`.
+ */
 async function steadyFinding(trial: ExpectedTrial, ports: TrialPorts): Promise<Finding | undefined> {
   const first = await checkOnce(trial, ports.fetchHost);
   if (first?.kind === "pending") return first;

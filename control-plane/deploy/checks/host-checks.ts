@@ -28,12 +28,12 @@ import type { Config } from "../../../config/schema/schema.ts";
 import { error, type Finding, warning } from "./deploy-checks.ts";
 import { describeOpenHosts } from "./open-hosts.ts";
 
-/** The size of a variable of a Worker, which the platform limits to 5 KB. */
+/** Cloudflare limits a Worker's variable to 5 KB. */
 const VARIABLE_BYTES = 5_000;
 
 export function checkHosts(settings: PlatformSettings, config: Config): Finding[] {
   const shared = checkSeparation(settings, config);
-  // Inherited hosts would cause findings that only distract.
+  // Stops here: further findings about another environment's hosts would only distract.
   if (shared.length > 0) return shared;
   const ingress = ingressOf(settings, config);
   return [
@@ -51,7 +51,7 @@ export function routesVariable(settings: PlatformSettings): string | undefined {
   return routes.length > 0 && new TextEncoder().encode(text).length <= VARIABLE_BYTES ? text : undefined;
 }
 
-/** Two alternative lines for a wrangler.toml without routes, which should have one of them. */
+/** The two `workers_dev` lines from which a wrangler.toml without routes should choose. */
 export const WORKERS_DEV_CHOICE: readonly string[] = [
   "workers_dev = false  # only routes lead to Meridian",
   "workers_dev = true   # the site is public on workers.dev",

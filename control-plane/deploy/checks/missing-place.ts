@@ -6,7 +6,7 @@ import { REGIONS } from "../../../config/runtime/geo/regions.ts";
 import { shieldedOrigins } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 
-/** A `place` that is missing. `detail` continues a sentence that begins with `path`. */
+/** A warning about an origin without a `place`. `detail` continues a sentence that begins with `path`. */
 export interface MissingPlace {
   readonly path: string;
   readonly detail: string;

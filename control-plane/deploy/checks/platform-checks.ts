@@ -43,7 +43,7 @@ function bindingsOf(config: Config): NamedBinding[] {
   const limits = rateLimitsOf(config).flatMap(([place, rateLimit], index): NamedBinding[] => {
     if (rateLimit?.binding === undefined) return [];
     const { binding, requests, perSeconds } = rateLimit;
-    // The platform has only these two periods.
+    // Cloudflare's rate limits allow only periods of 10 or 60 seconds.
     const period = perSeconds <= 10 ? 10 : 60;
     const simple = `{ limit = ${requests * Math.ceil(period / perSeconds)}, period = ${period} }`;
     const line = `ratelimits = [{ name = "${binding}", namespace_id = "${1001 + index}", simple = ${simple} }]`;

@@ -48,7 +48,7 @@ export const tomlLines = (hosts: HostSettings): string[] => [
 
 const TABLE = /^[ \t]*\[\[?([\w."' -]+)\]\]?[ \t]*(?:#.*)?(?:\r?\n|$(?![\s\S]))/gm;
 
-/** The example that `init` writes, which the real hosts replace. */
+/** Matches the commented-out example routes that `init` writes. The real hosts replace them. */
 const EXAMPLE =
   /^# workers_dev = false\r?\n# routes = \[\r?\n(?:# {3}\{ pattern = "(?:www|cdn-control)\.example\.com.*\r?\n){2}# \]\r?\n/m;
 

@@ -39,7 +39,7 @@ export interface HostProposal {
   readonly kind: "proposal";
   readonly routes: readonly PublicRoute[];
   readonly controlHost: string;
-  /** What each route does to today's traffic. */
+  /** Sentences that say how each route changes the current traffic. */
   readonly lines: readonly string[];
 }
 
@@ -51,8 +51,8 @@ export interface NoProposal {
 
 /**
  * Whether `deploy` should ask for an environment's hosts. It does not if there is a route, or if `workers_dev = false`
- * without `routes` leaves them to Cloudflare's dashboard. In the main environment, either setting counts as the user's
- * choice, because `init` writes neither there.
+ * without `routes` leaves them to Cloudflare's dashboard. In the main environment, any `routes` or `workers_dev` is the
+ * user's choice, because `init` writes neither there.
  */
 export function lacksHosts(settings: PlatformSettings): boolean {
   const { environment, routes, workers_dev } = settings;
@@ -61,7 +61,7 @@ export function lacksHosts(settings: PlatformSettings): boolean {
   return routes !== undefined || workers_dev !== false;
 }
 
-/** The hosts under which the configuration suggests that visitors reach the site. They belong to the main environment. */
+/** Guesses the site's public hosts from the configuration. Empty except for the main environment. */
 export function likelySites(config: Config, settings: PlatformSettings): string[] {
   if (settings.environment !== undefined) return [];
   const named = namedHosts(config).filter(isRoutable);
@@ -87,7 +87,10 @@ export const zoneOf = (
 ): AccountHosts["zones"][number] | undefined =>
   zones.filter(({ name }) => isWithin(host, name)).sort((one, other) => other.name.length - one.name.length)[0];
 
-/** The control host that is configured, or names for it. They lie directly under the zone, where Universal SSL covers them. */
+/**
+ * The configured control host, or else candidate names. Those lie directly under the zone, where Universal SSL covers
+ * them.
+ */
 export function controlNames(config: Config, settings: PlatformSettings, zone: string): string[] {
   const { environment } = settings;
   const { controlHost } = ingressOf(settings, environment === undefined ? config : {});
@@ -225,7 +228,8 @@ export function proposeHosts(
     zone: zoneOf(hosts, host)?.name,
   });
   const domain = (host: string): PublicRoute => ({ pattern: host, kind: "domain" });
-  // Another Worker's wildcard would precede the custom domain, and see the tokens. A route of its own precedes both.
+  // Another Worker's wildcard route would win over the control host's custom domain, and see its tokens. So the host
+  // then gets a route too.
   const isCovered = rivalsOn(hosts, controlHost, settings).length > 0;
   const names = sites.map(({ host }) => host);
   const unread =

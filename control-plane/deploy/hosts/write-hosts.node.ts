@@ -48,7 +48,7 @@ async function checkedEdit(
     writeFileSync(copy, bytes, { mode: 0o600 });
     return (await isRight(copy)) ? bytes : undefined;
   } catch {
-    // The file is read-only, or the edit has made it invalid. The user gets the lines instead.
+    // The file is read-only, or the edit has made it invalid. The user is told what to write instead.
     return undefined;
   } finally {
     rmSync(copy, { force: true });

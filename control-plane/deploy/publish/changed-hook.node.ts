@@ -31,7 +31,10 @@ export function purgeCommand({ config, settings }: Hooked): string {
   return `npx meridian purge --everything --wait complete${controlHost ? ` --api https://${controlHost}` : ""}`;
 }
 
-/** wrangler's options that record the hook, and the lines for the user once the new version is live. */
+/**
+ * Compares the new `fetchOrigin` with the live one. Returns wrangler's options that record its digest, and advice to
+ * purge if it differs.
+ */
 export async function compareHooks(
   { id, call }: Account,
   wanted: Hooked,

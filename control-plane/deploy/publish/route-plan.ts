@@ -41,7 +41,7 @@ export function planRoutes(
   const unlisted = leftOver(hosts, settings);
   const more = unlisted.map(asWritten);
   const remaining = [...listed.filter((route) => !held.includes(route)), ...unlisted];
-  // A control host under a site's wildcard gets a route of its own, until the wildcard is there.
+  // If only a held-back wildcard route covers the control host, that host gets a temporary route of its own.
   const lacksControl = controlHost !== undefined && reaches(held, controlHost) && !reaches(remaining, controlHost);
   if (lacksControl) more.push(`${controlHost}/*`);
   const written = writtenRoutes(settings);

@@ -10,13 +10,16 @@ import type { Output } from "../arrival/check-hosts.node.ts";
 const listsRoutes = ({ routes, route }: PlatformSettings): boolean => routes !== undefined || route !== undefined;
 
 /**
- * Whether the routes are managed in Cloudflare's dashboard. By wrangler's convention, the file then has `workers_dev =
- * false` and no routes.
+ * Whether the routes are managed in Cloudflare's dashboard. wrangler's convention for that is a file with no routes and
+ * `workers_dev = false`.
  */
 export const isLeftToDashboard = (settings: PlatformSettings): boolean =>
   !listsRoutes(settings) && settings.workers_dev === false;
 
-/** Makes the Worker's routes those of the file. A file without any list removes nothing. */
+/**
+ * Removes the Worker's routes that wrangler.toml does not list. Without a `routes` or `route` setting, it removes
+ * nothing.
+ */
 export async function settleRoutes(
   account: Account,
   settings: PlatformSettings,

@@ -1,6 +1,6 @@
-// Finds what `wrangler deploy` would change although nobody has requested it. Without a terminal, it lets a custom
-// domain replace a DNS record or another Worker's domain (its `publishCustomDomains`). Without routes, it turns the
-// workers.dev name on (its `getSubdomainValues`). No option prevents either, so `deploy` stops before the upload.
+// Finds what `wrangler deploy` would change although nobody has requested it. Without a terminal, wrangler lets a
+// custom domain replace a DNS record or another Worker's domain (its `publishCustomDomains`). Without routes, it turns
+// the workers.dev name on (its `getSubdomainValues`). No option prevents either, so `deploy` stops before the upload.
 // Nothing here changes the account.
 
 import * as z from "zod";
@@ -52,7 +52,9 @@ export async function whyDomainsAreUnsafe(
 
 const workerShape = z.object({ subdomain: z.object({ enabled: z.boolean().nullish() }) });
 
-/** The refusal if a Worker that is deployed would get a workers.dev name which wrangler.toml does not enable. */
+/**
+ * Refuses an upload that would turn on a deployed Worker's workers.dev name, although wrangler.toml does not enable it.
+ */
 export async function whyWorkersDevOpens(
   { id, call }: Account,
   settings: PlatformSettings,
@@ -60,7 +62,7 @@ export async function whyWorkersDevOpens(
 ): Promise<string[]> {
   if (settings.workers_dev !== undefined || publicRoutes(settings).length > 0) return [];
   const worker = await call(`/accounts/${id}/workers/workers/${settings.name}`, workerShape);
-  // By wrangler's default, a Worker has that name unless it has routes.
+  // If the state cannot be read, assumes wrangler's default: workers.dev is on unless there are routes.
   const isOn = worker.kind === "value" ? worker.value.subdomain.enabled : leftOver(hosts, settings).length === 0;
   if (isOn) return [];
   return [

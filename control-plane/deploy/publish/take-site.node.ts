@@ -34,7 +34,7 @@ import type { RoutePlan } from "./route-plan.ts";
 /** Tries of each call of the control API. A version that has just been uploaded may not have spread yet. */
 const REHEARSAL_TRIES = 2;
 
-/** A deployment that is about to take hosts. */
+/** A deployment that is about to route a site's hosts to Meridian. */
 export interface Taking {
   readonly account: Account;
   readonly config: Config;
@@ -53,7 +53,7 @@ export interface Taking {
 export interface TakingPorts {
   /** Makes requests and pauses, which `signal` can abort. */
   readonly portsFor: (signal?: AbortSignal) => ArrivalPorts;
-  /** Makes these the Worker's routes. Some may be set although it fails. */
+  /** Replaces the Worker's routes. After a failure, some may still have been set. */
   readonly setRoutes: (
     accountId: string,
     settings: PlatformSettings,
@@ -61,7 +61,7 @@ export interface TakingPorts {
   ) => Promise<"set" | "failed">;
 }
 
-/** The check's result. After a failure, `state` says who serves the site now. */
+/** The result of `takeSite`. After a failure, `state` says who serves the site. */
 export interface Taken extends Arrivals {
   readonly state: readonly string[];
 }
@@ -110,7 +110,10 @@ export async function takeSite(taking: Taking, ports: TakingPorts, output: Outpu
   }
 }
 
-/** The first result that is good, or the last one. Undefined after an interruption. */
+/**
+ * Calls up to `REHEARSAL_TRIES` times, and returns the first good result, or else the last. Undefined after an
+ * interruption.
+ */
 async function withRetries<Result>(
   call: () => Promise<Result>,
   isGood: (result: Result) => boolean,
@@ -129,7 +132,7 @@ const whyNoApi = (settings: PlatformSettings, config: Config): string =>
 
 /**
  * Purges the new hosts' old pages. Returns the reasons not to add the routes: a host that cannot reach the Worker, or a
- * failed purge.
+ * failed purge of a host that the previous version listed.
  */
 async function obstaclesTo(
   { config, settings, before, plan, targets, expected, rehearsal, interrupt }: Taking,
@@ -178,8 +181,8 @@ async function rehearse(
   if (rehearsal === undefined) return { skipped: whyNoApi(settings, config) };
   if (settings.hasOwnWorker) return { skipped: "your own code may answer without the origin" };
   const before = statusOf(expected.before?.get(url));
-  // If visitors may be redirected, by the zone or the configuration, the origin's status cannot be compared with
-  // theirs. The later host check still compares.
+  // Does not compare statuses if the zone or the configuration may redirect visitors away from the origin's page. The
+  // later host check still does.
   const mayRedirect = config.routes.some(({ actions }) => actions?.redirect?.hosts || actions?.redirect?.paths);
   const isComparable = before !== undefined && before < 300 && !mayRedirect;
   const result = await withRetries(

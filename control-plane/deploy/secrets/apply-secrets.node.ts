@@ -11,7 +11,7 @@ import { liveWorker } from "../account/live-worker.node.ts";
 import { selectedSettings } from "../wrangler/read-settings.node.ts";
 import { adoptSelection } from "../wrangler/wrangler-variables.node.ts";
 
-/** To be called after wrangler has succeeded. It returns the lines that say when the secrets apply. */
+/** Applies changed secrets at once, and returns lines for the user. Call it after wrangler has succeeded. */
 type ApplySecrets = () => Promise<string[]>;
 
 const describeDelay = (settings: PlatformSettings): string =>

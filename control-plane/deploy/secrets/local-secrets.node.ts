@@ -12,7 +12,10 @@ import { wranglerFile } from "../../package/wrangler-file.node.ts";
 import { dotenvFiles, readDotenv } from "../wrangler/wrangler-variables.node.ts";
 import type { LocalSecret } from "./missing-secrets.ts";
 
-/** The local secrets of the code in `ownFile` that are no variable or binding of this environment. */
+/**
+ * The secrets that the code in `ownFile` reads from local files, unless this environment has them as variables or
+ * bindings.
+ */
 export async function localSecrets(
   settings: PlatformSettings,
   ownFile: string = ownWorkerOf(PROJECT.configuration),

@@ -13,7 +13,7 @@ export interface LocalSecret {
 const putCommand = (name: string, settings: PlatformSettings): string =>
   `npx meridian wrangler secret put ${name}${environmentOption(settings)}`;
 
-/** What to do about secrets of the own code, one line each. */
+/** Instructions for setting the secrets that the team's own code reads. */
 export function describeLocalSecrets(secrets: readonly LocalSecret[], settings: PlatformSettings): string[] {
   if (secrets.length === 0) return [];
   return [
@@ -25,7 +25,7 @@ export function describeLocalSecrets(secrets: readonly LocalSecret[], settings: 
   ];
 }
 
-/** What to do about secrets that are missing, one line each. */
+/** Instructions for setting the missing secrets. */
 export function describeMissingSecrets(
   missing: readonly string[],
   settings: PlatformSettings,

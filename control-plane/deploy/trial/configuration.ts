@@ -48,7 +48,7 @@ export function trialInput(input: ConfigInput): ConfigInput {
   };
 }
 
-/** What the owner of this configuration would miss in its trial, as sentences. */
+/** Sentences that say how the trial differs from the configuration. */
 export function differences(config: Config): string[] {
   const { origins, routes, telemetry } = config;
   const lines = Object.values(origins)

@@ -55,7 +55,7 @@ export async function deployTrial(wanted: WantedTrial, dialogue: TrialDialogue):
     for (const line of lines) dialogue.err(line);
     return outcome;
   };
-  // wrangler would upload both Workers under the name in that variable, which is production's.
+  // With `WRANGLER_CI_OVERRIDE_NAME`, wrangler would upload both Workers under production's name.
   if (settings.nameVariable !== undefined)
     return stop(
       ["error: a trial needs names of its own. Remove this variable:", ...unsetVariables([settings.nameVariable])],
@@ -98,7 +98,7 @@ async function agree(wanted: WantedTrial, { err, confirm }: TrialDialogue): Prom
     return true;
   };
   const description = [...describeTrial(config), ...(isTemporary ? TEMPORARY_NOTES : [])];
-  // There is no account to read yet, and creating one accepts Cloudflare's terms.
+  // Asks before it creates a temporary account, because that accepts Cloudflare's terms.
   const createsAccount = isTemporary && existingTemporaryAccount() === undefined;
   if (createsAccount && !(await agrees("Deploy the trial?", description))) return [];
 

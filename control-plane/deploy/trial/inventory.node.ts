@@ -12,7 +12,7 @@ import { describeUnread, liveWorker } from "../account/live-worker.node.ts";
 import { readRecord, recordFileOf, type TrialRecord } from "./record.node.ts";
 import { trialNames } from "./workers.ts";
 
-/** The Workers that have a trial's names. */
+/** The account's Workers whose names are those of this project's trial. */
 export interface Inventory {
   /** The name from which a new trial's names are made. */
   readonly project: string;
@@ -21,7 +21,7 @@ export interface Inventory {
   readonly record: TrialRecord | undefined;
   /** The trial's Workers that a command may delete. A site comes before its control Worker. */
   readonly own: readonly string[];
-  /** The Workers of a trial with another name, which belongs to the project that this one was copied from. */
+  /** Workers that are not deleted, because they are the trial of the project from which this one was copied. */
   readonly spared: readonly string[];
   /** The Workers that have a trial's name, but are not trials. */
   readonly foreign: readonly string[];
@@ -54,7 +54,7 @@ export async function findTrial(
   return { project, recordFile, record, own, spared, foreign };
 }
 
-/** Says why the spared Workers stay, and under which name they belong to a project. */
+/** Says that a trial stays public because another folder deployed it. */
 export function describeSpared({ spared, record }: Inventory): string[] {
   if (spared.length === 0 || record === undefined) return [];
   const { site } = trialNames(record.project);
@@ -74,7 +74,10 @@ export function describeDoubt({ own, project, record, recordFile }: Inventory, s
   return [`${other} was not deployed from this folder. To keep it, change name ${sectionOf(settings)}.`];
 }
 
-/** Names the trial that the account has for this project, with the command that deletes it. Nothing if it is unreadable. */
+/**
+ * A reminder that the project's trial is still public, with the command that deletes it. Empty if the account cannot be
+ * read.
+ */
 export async function describePublicTrial(account: Account, settings: PlatformSettings): Promise<string[]> {
   const found = await findTrial(account, settings);
   if (!("own" in found) || found.own.length === 0) return [];

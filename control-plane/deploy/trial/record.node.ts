@@ -9,7 +9,7 @@ import { parseJson } from "../../../config/runtime/parse-json.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
 import { replaceFile } from "../../input/replace-file.node.ts";
 
-/** What a project remembers of a trial. */
+/** A project's record of a trial that it has deployed. */
 export interface TrialRecord {
   /** The name from which the Workers' names were made. */
   readonly project: string;

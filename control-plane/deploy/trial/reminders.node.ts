@@ -12,7 +12,10 @@ export function redeployCommand(api: string, state: string): string | undefined 
   return `npx meridian deploy ${record?.options ?? "--trial"}`;
 }
 
-/** Names the recorded trials, for when their account cannot be read. `option` selects those that were deployed with it. */
+/**
+ * Reminders of the recorded trials, for when the account cannot be read. With `option`, only those deployed with that
+ * flag.
+ */
 export const describeRecorded = (state: string, option: "--temporary" | "" = ""): string[] =>
   recordedTrials(state)
     .filter(({ options }) => options.startsWith(option))

@@ -21,13 +21,15 @@ export function describeTrial(config: Config): string[] {
   ];
 }
 
-/** What `--temporary` adds. wrangler itself asks the user to accept the terms only if its output is a terminal. */
+/**
+ * Further notes for `--temporary`. They name Cloudflare's terms, because wrangler asks about those only at a terminal.
+ */
 export const TEMPORARY_NOTES: readonly string[] = [
   "--temporary is experimental. Cloudflare deletes the account after an hour.",
   "By using it, you accept Cloudflare's terms and privacy policy: https://www.cloudflare.com/terms/",
 ];
 
-/** The names of Workers within a sentence. */
+/** Joins names as "a, b and c". */
 export const listWorkers = (names: readonly string[]): string => new Intl.ListFormat("en-GB").format(names);
 
 /** The question before a trial. It names each Worker that the deployment replaces or deletes. */

@@ -15,7 +15,7 @@ export interface UnwantedTrial {
   readonly confirm: (question: string, context: readonly string[]) => Promise<boolean>;
 }
 
-/** What was deleted, by the Workers' names. */
+/** The result of `undeploy --trial`. `removed` and `remaining` are Workers' names. */
 export type TrialRemoval = { readonly lines: readonly string[] } & (
   | { readonly kind: "refused" }
   | { readonly kind: "finished"; readonly removed: readonly string[]; readonly remaining: readonly string[] }

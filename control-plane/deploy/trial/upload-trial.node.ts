@@ -20,7 +20,6 @@ import { makeToken } from "../secrets/new-token.node.ts";
 import { fileForLogin } from "../wrangler/wrangler.node.ts";
 import { controlWorker, siteWorker, type TrialNames } from "./workers.ts";
 
-/** What to upload, and where. */
 export interface TrialUpload {
   readonly accountId: string;
   readonly isTemporary: boolean;
@@ -30,7 +29,6 @@ export interface TrialUpload {
   readonly services: readonly ServiceBinding[];
 }
 
-/** A trial whose Workers are both complete. */
 export interface UploadedTrial {
   readonly hosts: TrialNames;
   readonly version: string;
@@ -66,7 +64,7 @@ async function uploadWorker(
   script: string,
   secrets: Readonly<Record<string, string>> = {},
 ): Promise<UploadResult> {
-  // wrangler chooses the login by its file's folder, and a subfolder inherits its parent's login.
+  // Lies beside the project's wrangler file, because wrangler chooses the login by folder, and subfolders inherit it.
   const folder = mkdtempSync(join(dirname(fileForLogin()), ".meridian-trial-"));
   const file = join(folder, "wrangler.json");
   const common = {

@@ -15,7 +15,7 @@ export type TrialNames = Readonly<Record<"site" | "control", string>>;
 const MAX_NAME_LENGTH = 63;
 const CLASSES = { SHARD: "Shard", HUB: "Hub", METER: "Meter" };
 
-/** The names for a project whose own Worker has this name. */
+/** The names of the trial's Workers, given the name of the project's Worker. */
 export function trialNames(project: string): TrialNames {
   const stem = project.slice(0, MAX_NAME_LENGTH - "-trial-control".length);
   return { site: `${stem}-trial`, control: `${stem}-trial-control` };
@@ -44,7 +44,9 @@ export const shopBindings = ({ origins }: Config, { control }: TrialNames): Serv
     .filter(([, origin]) => isExampleOrigin(origin))
     .map(([name]) => ({ binding: originBinding(name), service: control, entrypoint: "ExampleShop" }));
 
-/** The control Worker. Without `hosts`, it is the first upload, which precedes the site's Worker. */
+/**
+ * The control Worker's settings. Without `hosts`, they omit the binding to the site's Worker, which does not exist yet.
+ */
 export const controlWorker = (names: TrialNames, hosts?: TrialNames): object => ({
   name: names.control,
   version_metadata: { binding: TRIAL_BINDING },

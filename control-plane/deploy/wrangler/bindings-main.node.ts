@@ -28,7 +28,8 @@ function read(file = "", folder = ""): DeclaredBindings {
       true,
       list,
     );
-  // `wrangler dev` drops secrets that `secrets.required` lacks. A deployment needs no such list, so the local run keeps them.
+  // Reads twice, because `wrangler dev` drops secrets that `secrets.required` lacks. A deployment keeps them, so the
+  // local run does too.
   const found = Object.entries({ ...readWith(), ...(secrets && readWith({ required })) });
   const bindings = Object.entries<{ type: string }>(
     wrangler.unstable_convertConfigBindingsToStartWorkerBindings(settings as object) ?? {},
@@ -66,7 +67,7 @@ const EMULATED = [
 
 /** Sets up the emulated bindings as `wrangler dev` does, so that both use the same data. */
 function emulatedBindings(settings: Unstable_Config, folder: string): Emulated {
-  // A mistake in one of these would reject all bindings.
+  // Omits settings that are not emulated: a mistake in one would make wrangler reject all bindings.
   const without = { hyperdrive: [], workflows: [], containers: undefined, assets: undefined, site: undefined };
   const { workerOptions } = wrangler.unstable_getMiniflareWorkerOptions({ ...settings, ...without });
   return {

@@ -91,8 +91,8 @@ export class InvalidSettings extends Error {
 }
 
 /**
- * Calls `read`, and adds the file and line to its error. wrangler's message has no line, so a wrong setting is found by
- * its name.
+ * Calls `read`, and adds the file and line to its error. wrangler gives a syntax error's line outside its message. A
+ * wrong setting's line is found by its name.
  */
 function withPlaceOfError<Read>(file: string, read: () => Read): Read {
   try {

@@ -26,7 +26,7 @@ const SELECTING = [
 
 type Variables = Readonly<Record<string, string>>;
 
-/** What wrangler would act on. */
+/** The environment and the variables that wrangler would use. */
 export interface Selection {
   /** The selected environment; undefined for the main one. */
   readonly environment: string | undefined;
@@ -34,7 +34,7 @@ export interface Selection {
   readonly named: string | undefined;
   /** The values of the `SELECTING` variables, from the process and the `.env` files. */
   readonly variables: Variables;
-  /** The variables that would have other values with `--env`, if `CLOUDFLARE_ENV` has chosen the environment. */
+  /** The variables whose values differ between selecting the environment by `CLOUDFLARE_ENV` and by `--env`. */
   readonly ambiguous: readonly string[];
 }
 
@@ -42,10 +42,9 @@ export interface Selection {
 export const dotenvFiles = (environment?: string): string[] =>
   [".env", ...(environment ? [`.env.${environment}`] : [])].flatMap((name) => [name, `${name}.local`]);
 
-/** The variables of these files. With `names`, only those, and the process's own values come first. */
+/** Reads the variables in these `.env` files. With `names`, it reads only those, and the process's own values win. */
 export function readDotenv(folder: string, files: readonly string[], names?: readonly string[]): Variables {
-  // The reader below is that of `wrangler dev`. The user's values of these two switches are meant only for that
-  // command.
+  // Borrows the reader of `wrangler dev`, and overrides two variables that the user may have set for that command.
   const own = process.env;
   process.env = { ...own, CLOUDFLARE_LOAD_DEV_VARS_FROM_DOT_ENV: "true", CLOUDFLARE_INCLUDE_PROCESS_ENV: "false" };
   try {
