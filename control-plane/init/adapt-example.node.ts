@@ -14,7 +14,7 @@ const START_LOOK_MILLIS = 10_000;
 
 /** A configuration for one run, and what to tell the user about it. */
 export interface AdaptedExample {
-  /** Absent if the site could not be inspected. */
+  /** The adapted configuration; absent if the site could not be inspected. */
   readonly config?: Config;
   readonly notices: readonly string[];
 }

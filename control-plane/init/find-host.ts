@@ -31,8 +31,8 @@ async function visit(fetchSite: FetchSite, start: URL, host: string): Promise<Fi
   while (redirects.length < LOOKED_AT) {
     const next = redirectOf(page, site.origin);
     if (next === undefined || !own.includes(next.host)) break;
-    // A site behind a proxy redirects with its public scheme, which is ignored. But a redirect that changes only the
-    // scheme would loop.
+    // Ignores a redirect's scheme, since a site behind a proxy names its public one. But stops if only the scheme
+    // changes, which would loop.
     if (next.protocol !== site.protocol && next.pathname + next.search === page.path) break;
     redirects.push(page);
     page = await fetchSite(next.pathname + next.search, { host });
@@ -40,7 +40,10 @@ async function visit(fetchSite: FetchSite, start: URL, host: string): Promise<Fi
   return { host, page, redirects };
 }
 
-/** The visit with the best `Host`, or the first one if none gives a page. `given` is the user's choice, and final. */
+/**
+ * Fetches the first page with the best `Host`, or returns the first attempt if none works. If the user has `given` a
+ * host, only that is tried.
+ */
 export async function findHost(fetchSite: FetchSite, start: URL, given?: string): Promise<FirstPage> {
   const first = await visit(fetchSite, start, given ?? start.host);
   const visits = [first];

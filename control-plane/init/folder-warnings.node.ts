@@ -1,5 +1,4 @@
-// What Meridian's installation changes for the site in whose folder it is: its development server may serve
-// `.meridian/`, which holds the control token.
+// Warns if the site's development server may serve `.meridian/`, which holds the control token.
 
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +9,7 @@ import { viteBaseOf } from "./programs.ts";
 import type { FetchSite } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 
-/** A file of the project's folder that is always there with the token, and is no secret. */
+/** The file that is requested as a test. It always lies beside the token, and is no secret. */
 const HARMLESS = ".meridian/.gitignore";
 
 const IN_VITE =
@@ -30,7 +29,7 @@ export async function servedState(
   }
   const settings = readdirSync(folder).find((name) => /^vite\.config\.[cm]?[jt]s$/.test(name));
   if (base !== undefined || settings === undefined) return [];
-  // SvelteKit allows only its own folders.
+  // No warning if the Vite settings mention `.meridian`, or SvelteKit, which serves only its own folders.
   const isClosed = /\.meridian|sveltekit/.test(readTextLeniently(join(folder, settings)));
   return isClosed ? [] : [`Vite's development server ${risk}. ${IN_VITE}`];
 }
@@ -46,7 +45,7 @@ async function isServed(
   const paths = [`/${HARMLESS}`, ...(base === undefined ? [] : [`${base}@fs${pathToFileURL(file).pathname}`])];
   for (const path of paths) {
     const response = await fetchSite(path, { host, accept: "*/*" }).catch(() => undefined);
-    // An application may respond to every path with its page.
+    // Compares the size, because an application may respond to every path with its page.
     if (response?.status === 200 && Number(response.headers["content-length"]) === statSync(file).size) return true;
   }
   return false;

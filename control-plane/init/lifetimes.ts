@@ -61,7 +61,7 @@ const expectsPurges = (one: Seen): boolean => tagsIn(headersOf(one)).length > 0;
 export const isPurgedByItself = (seen: readonly Seen[], names: readonly string[]): boolean =>
   seen.some(expectsPurges) || names.includes("Ghost");
 
-/** Warnings about what would stay old for long after a change. `isRenewed`: editors' saves purge the pages. */
+/** Warnings about responses with long TTLs that nothing purges. `isRenewed`: editors' saves purge the pages. */
 export function purgeWarnings(
   seen: readonly Seen[],
   { framework, names }: Recognized,

@@ -39,11 +39,14 @@ const pathsIn = (page: Seen): readonly string[] =>
 function isAlike(one: Seen, other: Seen | undefined): boolean {
   if (other?.status !== one.status || other.headers["content-type"] !== one.headers["content-type"]) return false;
   const [paths, others] = [pathsIn(one), new Set(pathsIn(other))];
-  // Some links change with each request.
+  // Half of the links must match, since some change with each request.
   return titleOf(one) === titleOf(other) && paths.filter((path) => others.has(path)).length >= paths.length / 2;
 }
 
-/** The host of the base URL of a site's login library, unless that library takes it from each request. */
+/**
+ * The host that a site's login library is configured with; undefined if it follows each request's `Host`, or none is
+ * found.
+ */
 export async function fixedLoginHost(fetchSite: FetchSite, host: string, door: string): Promise<string | undefined> {
   const fetchFromServer: FetchFromServer = (path, name) => fetchSite(path, { host: name }).catch(() => undefined);
   const found = await loginHostOf(fetchFromServer, host);

@@ -17,7 +17,7 @@ import type { Recognized } from "./programs.ts";
 import { mentions, redirectOf, type Seen } from "./seen.ts";
 import { FOR_ONE_SITE, type SiteSurvey } from "./survey.ts";
 
-/** The origin `site`, sentences for the comment above it, and what the user has to change elsewhere. */
+/** The advised origin, the comment to write above it, and warnings about what the user must change elsewhere. */
 export interface OriginAdvice {
   readonly origin: ConfigInput["origins"][string];
   readonly originNotes: readonly string[];
@@ -98,8 +98,8 @@ function hostFor(survey: SiteSurvey, site: Recognized): string | undefined {
   // A site whose login is configured with the server's own address accepts only that. A local run sends it by default.
   if (loginHost !== undefined && namesOf(origin).includes(loginHost)) return loginHost === own ? undefined : loginHost;
   if (makesAddressesFromHost(survey, site)) return "client";
-  // Only a local server gets the visitor's Host without needing it. A deployment cannot send that to every public
-  // server, and refuses a local one anyway.
+  // Otherwise only a local server gets the visitor's `Host`. A deployment cannot send that to every public server, and
+  // refuses local origins anyway.
   const isFree = (naming === "relative" || naming === "forwarded") && isNoPublicName(origin);
   return isFree && takesDoor && !survey.hasOnlyFiles ? "client" : undefined;
 }

@@ -15,7 +15,10 @@ const LARGE_BYTES = 300 * KiB;
  */
 const bytesOf = ({ headers, body }: Seen): number => Number.parseInt(headers["content-length"] ?? body, 10);
 
-/** `images` goes by the path's ending, so it would not resize `/_next/image`. */
+/**
+ * Whether a response is a large photograph that `images` would resize. That goes by the path's ending, which
+ * `/_next/image` lacks.
+ */
 const isLargePhotograph = (one: Seen): boolean =>
   one.status === 200 &&
   /\.(?:jpe?g|png|webp)$/i.test(pathOnly(one.path)) &&

@@ -19,7 +19,7 @@ export interface RegisteredAddress {
   readonly country: string | undefined;
 }
 
-/** Headers by which a CDN, or a host with the same address in many places, shows itself. */
+/** Headers that reveal a CDN or an anycast provider, whose address says nothing about the server's place. */
 const NETWORKS: readonly (readonly [name: string, header: string, value?: RegExp])[] = [
   ["Vercel", "x-vercel-id"],
   ["Netlify", "x-nf-request-id"],
@@ -38,7 +38,7 @@ const NETWORKS: readonly (readonly [name: string, header: string, value?: RegExp
   ["Meridian", "meridian-request-id"],
   ["a CDN", "server", /cdn|akamai|ddos-guard|netlify|vercel|cloudfront/i],
   ["a CDN", "x-cdn"],
-  // A proxy or cache may run on the server's own machine, but nothing shows that.
+  // Any proxy or cache prevents a guess too, although it may run on the server's own machine.
   ["a proxy", "via"],
   ["a cache", "x-cache"],
   ["a cache", "cache-status"],

@@ -1,7 +1,7 @@
-// The routes on which WordPress's editors save. Guests' plugins, shops and the heartbeat write to the same two
-// addresses as Quick Edit and the block editor, and name their action in the body. So the routes tell them apart by
-// what browsers send: `Referer` shows a page of the back office, and the heartbeat requests JSON. Every route here
-// bypasses the cache, so a forged header can only cause a purge, as a forged cookie can.
+// The routes on which WordPress's editors save. Guests' plugins, shops and the editor's heartbeat write to the same two
+// URLs as Quick Edit and the block editor, and name their action only in the body. So the routes use headers: an
+// editor's `Referer` is in /wp-admin, and the heartbeat accepts JSON. Every route here bypasses the cache, so a forged
+// header can only cause a purge, as a forged cookie can.
 
 import type { ConfigInput } from "../../config/schema/schema.ts";
 import { elementsOf } from "../site/html.ts";
@@ -21,7 +21,7 @@ const OWN_PATH = /\/wp-(?:admin|includes|json|login\.php)(?:\/.*)?$/;
 export const wordPressFolderOf = (path: string): string | undefined =>
   OWN_PATH.test(path) ? path.replace(OWN_PATH, "") : undefined;
 
-/** The folders of the site's WordPress. Its API is below its first page, and its back office may be in another one. */
+/** The folders in which the site's WordPress is installed. Its API and its wp-admin may be in different ones. */
 export function wordPressFolders({ seen: [page], host }: SiteSurvey): string[] {
   if (page === undefined) return [];
   const base = `http://${host}${page.path}`;
