@@ -3,7 +3,7 @@
 import { fieldsOf, type ScopeFields } from "../lists/batches.ts";
 import type { ApiDryRun, ApiReceipt } from "./send-purge.node.ts";
 
-/** What `--json` prints. */
+/** The combined result of a purge's batches, as `--json` prints it. */
 export interface BatchSummary extends Pick<ApiReceipt, "state" | "soft" | "missing" | "warnings"> {
   readonly receipts: readonly ApiReceipt[];
 }
@@ -20,7 +20,7 @@ export function summaryOf(receipts: readonly ApiReceipt[]): BatchSummary {
   };
 }
 
-/** The batches of a dry run as one. An entry that scopes of several batches match is counted for each. */
+/** Combines the batches of a dry run. A cache entry that several batches match is counted in each. */
 export function dryRunOf(all: readonly ApiDryRun[]): ApiDryRun {
   const [first] = all as readonly [ApiDryRun];
   const sum = (counts: readonly (number | undefined)[]): number =>

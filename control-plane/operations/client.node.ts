@@ -136,15 +136,17 @@ export class ApiClient {
   /** Closes the connections, so that the process can end. */
   close = (): Promise<void> => this.#dispatcher.close();
 
-  /** Not Node's `fetch`, which refuses some ports, adds a browser's headers, and hides error codes. */
+  /**
+   * Sends a request with undici. Node's `fetch` refuses some ports, adds a browser's headers, and hides error codes.
+   */
   #fetch = async (url: string, { redirect: _never, ...sent }: SentRequest): Promise<ReceivedResponse> => {
     const { statusCode, headers, body } = await request(url, {
       ...sent,
-      // Nothing is decoded here. The doctor's probes also compare this value with what the Worker sees.
+      // This client decompresses nothing. `doctor` also compares this value with what the Worker sees.
       headers: { ...sent.headers, "accept-encoding": "identity" },
       dispatcher: this.#dispatcher,
     });
-    // Leaving before the end aborts the response, which the stream reports as an error although nothing went wrong.
+    // Ignores the error that the stream reports when a reader stops before the end.
     body.on("error", () => undefined);
     return {
       status: statusCode,
@@ -159,7 +161,7 @@ export class ApiClient {
   #failure({ path }: ApiRoute, failure: CallFailure): CommandFailure {
     const { api, token } = this.#endpoint;
     if (failure.kind === "unreachable") {
-      // The proxy's URL may contain a password.
+      // Reports only the proxy's host, because its URL may contain a password.
       return { kind: "unreachable", api, ...causeOf(failure.cause), ...(this.#proxy && { proxy: this.#proxy.host }) };
     }
     const { status, json, diversion, retryAfterMillis } = failure;

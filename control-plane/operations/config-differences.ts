@@ -10,7 +10,7 @@ import { originSchema } from "../../config/schema/origin-schema.ts";
 import { routeSchema } from "../../config/schema/schema.ts";
 import type { WrittenSettings } from "./written-settings.ts";
 
-/** One field; `from` or `to` is absent if it is new or gone. */
+/** A changed field. `from` is absent if it was added, and `to` if it was removed. */
 export interface Difference {
   readonly path: string;
   readonly from?: unknown;

@@ -7,7 +7,7 @@ import { COMPILED, type VersionId } from "../../config/runtime/version.ts";
 import { ROUTES } from "../api/routes.ts";
 import type { ApiClient, FailedCall } from "./client.node.ts";
 
-/** The version in use, with the earlier defaults that it has. */
+/** The configuration version in use, and its settings that have an earlier release's default. */
 export interface CheckedVersion {
   readonly version: VersionId;
   readonly settings: readonly EarlierDefault[];

@@ -106,7 +106,7 @@ function describeUnreachable(api: string, code: string, detail: string): string[
   }
 }
 
-/** Members of a body that come from a command's arguments, or from its list. */
+/** Matches JSON pointers to the parts of a request that come from a command's arguments or list file. */
 const ARGUMENT = /^\/(?:(?:urls|prefixes|tags|hosts)\/\d+|sitemap|to)$/;
 
 /** The errors of a refused request, if each is about something that the user wrote. */
@@ -133,7 +133,7 @@ function errorsOfOptions(problem: z.output<typeof problemSchema>, options: objec
     const name = member === undefined || member in options ? member : member.replace(/^(tag|host)s$/, "$1");
     const given: unknown = Object.entries(options).find(([option]) => option === name)?.[1];
     if (name === undefined || given === undefined) return [];
-    // The item is from a list in a file.
+    // An index beyond the option's values belongs to a list file.
     if (Array.isArray(given) && Number(index) >= given.length) return [];
     const flag = name.replace(/[A-Z]/g, (capital) => `-${capital.toLowerCase()}`);
     const item = Array.isArray(given) && index !== undefined ? ` ${JSON.stringify(given[Number(index)])}` : "";

@@ -9,7 +9,7 @@ import { covers, parseDot } from "../purge/vector.ts";
 /** One region: whether its hub has the purge, and the receipt's state for its shards. */
 export interface RegionProof {
   readonly region: string;
-  /** `silent`: the hub did not respond. */
+  /** Whether the region's hub has the purge. `silent`: it did not respond. */
   readonly hub: "has it" | "lacks it" | "silent";
   readonly receipt: string;
 }

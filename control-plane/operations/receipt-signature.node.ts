@@ -1,5 +1,6 @@
-// Verifies a receipt's signature: Ed25519 over the canonical JSON of the receipt without its signature. Unknown members
-// are included, since a later version signs them too. The receipt only selects the key, and only among those given.
+// Verifies a receipt's signature: Ed25519 over the canonical JSON of the receipt without `signature` and `refill`,
+// which is added after signing. Unknown members are included, since a later version signs them too. A receipt cannot
+// supply its own key: it only names one of those given.
 
 import { createPublicKey, verify } from "node:crypto";
 import type { z } from "zod";

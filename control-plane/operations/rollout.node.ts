@@ -8,7 +8,7 @@ import type { ApiClient, ApiResult, FailedCall } from "./client.node.ts";
 import { differences } from "./config-differences.ts";
 import type { WrittenSettings } from "./written-settings.ts";
 
-/** The pause between two readings of a local run's request count. It exceeds the delay of that count. */
+/** The pause between two readings of a local run's request count. The count lags by less than this. */
 const COUNT_MILLIS = 3_000;
 /** The pause between two polls of a rollout's state. */
 const ROLLOUT_PAUSE_MILLIS = 1_000;
@@ -22,7 +22,7 @@ export async function hasSettings(client: ApiClient, id: string, settings: Writt
   );
 }
 
-/** Whether the present version has actions beside its routes. False if the API does not respond. */
+/** Whether the version in use has site-wide `actions`. False if the API does not respond. */
 export async function hasSiteActions(client: ApiClient): Promise<boolean> {
   const state = await client.call(ROUTES.config, {});
   if (state.kind === "failed") return false;

@@ -12,14 +12,14 @@ import { OPERATION_LIMITS } from "./limits.ts";
 
 type PrefetchArguments = Given<typeof ROUTES.prefetch>["body"];
 
-/** What is requested, the arguments that all requests share, and whether to wait until all is done. */
+/** A prefetch to send. `rest` has the arguments that all its requests share. */
 interface PrefetchOrder {
   readonly parts: readonly PrefetchPart[];
   readonly rest: PrefetchArguments;
   readonly wait: boolean;
 }
 
-/** What the command has learned from the API's lines. */
+/** The results of a prefetch, collected from the API's streamed lines. */
 export interface PrefetchReport {
   readonly result: PrefetchResult;
   /**

@@ -10,7 +10,7 @@ import { parseHostScope } from "../../purge/scope.ts";
 /** A purge that removes the pages of corrected routes. */
 export interface DuePurge {
   readonly routes: readonly string[];
-  /** Undefined if everything must be purged. */
+  /** The hosts to purge; undefined if everything must be purged. */
   readonly hosts: readonly string[] | undefined;
 }
 

@@ -9,7 +9,7 @@ import type { Route } from "../../../config/schema/schema.ts";
 import { type RedirectList, redirectListsOf } from "../../../config/schema/site-actions.ts";
 import { patternsFor } from "./route-pairs.ts";
 
-/** The paths that a redirect takes, in normal spelling. */
+/** A redirect's pattern and the paths that it exempts, both normalized. */
 interface Rule {
   readonly from: string;
   readonly spared: readonly string[];

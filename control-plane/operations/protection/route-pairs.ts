@@ -8,7 +8,10 @@ import { unescapedOnce } from "../../../config/runtime/url/unescaping.ts";
 import type { Conditions } from "../../../config/schema/conditions.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 
-/** The routes of one request. `applied` is undefined if the version has none for it. */
+/**
+ * The routes that one request gets in the applied version and in the deployed configuration. `applied` is undefined if
+ * none matches.
+ */
 export interface RoutePair {
   readonly applied: Route | undefined;
   readonly deployed: Route;
@@ -57,7 +60,9 @@ type Candidate = Route | undefined;
 
 const before = (route: Candidate, all: readonly Candidate[]): Candidate[] => all.slice(0, all.indexOf(route));
 
-/** Whether an `earlier` route takes every request that meets the conditions of a pair, so that none reaches it. */
+/**
+ * Whether an `earlier` route matches every request that meets the conditions of `pair`, so that none reaches the pair.
+ */
 const takesAllOf = (earlier: Candidate, pair: readonly Candidate[]): boolean =>
   pair.some((route) => implies(route?.match.when, earlier?.match.when));
 
@@ -115,8 +120,8 @@ function requestClasses(routes: readonly Route[]): RouteSet[] | undefined {
 }
 
 /**
- * The sets of routes that a path, host or method can match, if it begins with `start`. Unless a pattern names it
- * exactly, its longest matching prefix and suffix patterns determine its set.
+ * The sets of routes that a path, host or method beginning with `start` can match. Unless a pattern equals the value,
+ * the longest matching prefix and suffix patterns determine the set.
  */
 function classesOf(patterns: Patterns, start: string): RouteSet[] | undefined {
   const sets = new Map<string, RouteSet>();
@@ -133,7 +138,7 @@ function classesOf(patterns: Patterns, start: string): RouteSet[] | undefined {
   return [...open, ...exact];
 }
 
-/** All patterns that match a text, or that cover a pattern. The `*` of an ending stands for at least one character. */
+/** All patterns that match `text`, which may itself be a pattern. A leading `*` stands for at least one character. */
 export const patternsFor = (text: string): string[] => [
   text,
   ...Array.from({ length: text.length }, (_, at) => [`${text.slice(0, at + 1)}*`, `*${text.slice(at + 1)}`]).flat(),

@@ -1,7 +1,7 @@
 // Finds routes on which an applied version is stricter than the deployed configuration: it refuses, restricts or
 // diverts requests that the deployed one lets through. That matters because a new isolate starts with the deployed
 // configuration, and keeps it while it reaches no region (docs/reference/operating.md). **Decided: in doubt, a change
-// is a tightening.** Caching settings never are, because nothing is stored under a replaced version.
+// is a tightening.** Changes to caching never are, because nothing is stored under a replaced version.
 
 import { networkSet } from "../../../config/runtime/geo/ip-network.ts";
 import type { Actions } from "../../../config/schema/action-schema.ts";
@@ -61,7 +61,7 @@ function rulesOf(route: Route, { origins }: Routing): RouteRules {
 
 /** Whether the version still uses each server of a deployed list, in whichever role. */
 function keepsServers(list: ServerList, applied: RouteRules, deployed: RouteRules): boolean {
-  // Another origin is reported as `origin`, whatever its servers are.
+  // A changed origin is already reported under `origin`, so its servers are not compared.
   if (applied.origin !== deployed.origin) return true;
   return isSubset(deployed.servers[list], Object.values(applied.servers).flat());
 }
@@ -85,7 +85,7 @@ const layers = (rules: RouteRules): RouteRules[] =>
         waitingRoom,
       }));
 
-/** The site's rule and the route's, which together decide the password for each host. */
+/** The site's and the route's `password` rules, as JSON. Together they decide each host's password. */
 const passwordsOf = (route: Route): string =>
   JSON.stringify(Object.values(layersOf(route)).flatMap(({ password }) => password ?? []));
 
@@ -108,7 +108,7 @@ const IS_ENFORCED: Readonly<Record<Guard, (applied: RouteRules, deployed: RouteR
   jwt: enforcesToken,
   cors: enforcesCors,
   redirect: enforcesRedirects,
-  // Another path or origin may be there to hide a page, and an origin may grant access by a header.
+  // Any change counts: a rewrite or another origin may hide a page, and an origin may grant access by a header.
   rewrite: (applied, deployed) => JSON.stringify(applied.rewrite) === JSON.stringify(deployed.rewrite),
   origin: (applied, deployed) => applied.origin === deployed.origin,
   backups: (applied, deployed) => keepsServers("backups", applied, deployed),

@@ -1,6 +1,6 @@
 // Words the notice of `config`, `status` and `doctor` that an applied version is stricter than the deployed
 // configuration. Both are read from the control API, because the local file may match neither. Deploying other routes
-// ends the version, and so the notice. The notice never changes an exit code.
+// replaces the version, which ends the notice. The notice never changes an exit code.
 
 import { someOf } from "../../../config/runtime/text/wording.ts";
 import { COMPILED, SAVED_COMMENT, type VersionId } from "../../../config/runtime/version.ts";
@@ -9,7 +9,7 @@ import type { ApiClient } from "../client.node.ts";
 import { checkSettings } from "../written-settings.ts";
 import { namesServer, type TightenedRoute, tightenedRoutes } from "./tightened-routes.ts";
 
-/** A version that needs a deployment, or that may need one. */
+/** An applied version that is stricter than the deployed configuration, or could not be compared with it. */
 export type UndeployedProtection =
   | { readonly kind: "stricter"; readonly version: VersionId; readonly routes: readonly TightenedRoute[] }
   | { readonly kind: "not-compared"; readonly version: VersionId };
