@@ -9,7 +9,7 @@ import { BUILT_DASHBOARD, packageFile } from "./locations.node.ts";
 
 rmSync(packageFile("dist/package"), { recursive: true, force: true });
 const compiler = packageFile("node_modules/typescript/bin/tsc");
-// Each further checker would work out the same types again.
+// Uses one type checker, because each further one would compute the same types again.
 const options = ["-p", packageFile("config/typescript/emit.json"), "--checkers", "1"];
 execFileSync(process.execPath, [compiler, ...options], { stdio: "inherit" });
 writeFileSync(BUILT_DASHBOARD, await bundleDashboard());

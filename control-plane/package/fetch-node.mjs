@@ -56,7 +56,7 @@ async function takeLock() {
     }
   }
   process.on("exit", () => remove(lock));
-  // If another process has removed the lock, both download.
+  // Keeps the lock fresh. Errors are ignored: if another process has removed the lock, both download.
   setInterval(() => fs.utimes(lock, new Date(), new Date(), () => undefined), 1000).unref();
 }
 
@@ -134,7 +134,7 @@ async function runMicromamba(prefix) {
   const words = ["create", "--yes", ...channel, "--root-prefix", scratch, "--prefix", prefix, spec];
   const child = spawn("micromamba", words, {
     env: { ...process.env, CONDA_PKGS_DIRS: join(scratch, "pkgs") },
-    // A pipe would stay open as long as any child of a killed micromamba lives.
+    // Logs to a file: a pipe would stay open as long as any child of a killed micromamba lives.
     stdio: ["ignore", "ignore", fs.openSync(log, "w")],
   });
   const stop = () => child.kill("SIGKILL");

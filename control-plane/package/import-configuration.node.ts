@@ -25,7 +25,10 @@ const find: ResolveHookSync = (specifier, context, next) => {
   }
 };
 
-/** A file that cannot be read with certainty. The message names the file, the place and the remedy. */
+/**
+ * A file with a bad encoding or invalid JSON, or that cannot be read. The message names the file, the place and the
+ * remedy.
+ */
 export class UnreadableSource extends Error {}
 
 const isJson = (file: string): boolean => /\.json$/i.test(file);
@@ -65,7 +68,7 @@ export async function importConfiguration(
 ): Promise<{ readonly default?: unknown }> {
   if (isJson(file)) return { default: JSON.parse(sourceOf(file)) };
   const otherFormat = `${file} cannot be read: a configuration is a module (.ts or .js) or JSON (.json). To write one: npx meridian init`;
-  // Node also runs a module without an extension.
+  // Allows a file without an extension, which Node also runs as a module.
   if (!/^(?:\.[cm]?[jt]s)?$/i.test(extname(file))) throw new UnreadableSource(otherFormat);
   const hooks = registerHooks({ resolve: find, load: loadInto(sources) });
   try {

@@ -32,7 +32,10 @@ export const BUILT_DASHBOARD: string = packageFile("dist/package/dashboard.html"
 export const upwardFrom = (folder: string): string[] =>
   dirname(folder) === folder ? [folder] : [folder, ...upwardFrom(dirname(folder))];
 
-/** The package's path as the user knows it. pnpm, and npm for a folder, install a link. */
+/**
+ * The package's path in node_modules, before links are resolved. pnpm installs a link, and so does npm for a local
+ * folder.
+ */
 const installedAt = upwardFrom(process.cwd())
   .map((folder) => join(folder, "node_modules", "meridian"))
   .find((path) => existsSync(path) && realpathSync(path) === PACKAGE);
@@ -89,7 +92,7 @@ export const withDocumentPaths = (text: string): string =>
     existsSync(packageFile(path)) ? shown(installedFile(path)) : path,
   );
 
-/** Creates `.meridian/`, which tells git to ignore it: it holds secrets, and the project's own rules are the user's. */
+/** Creates `.meridian/`. It holds secrets, so it gets its own .gitignore, and the project's stays untouched. */
 export function makeStateFolder(): void {
   mkdirSync(PROJECT.state, { recursive: true, mode: 0o700 });
   const rules = join(PROJECT.state, ".gitignore");

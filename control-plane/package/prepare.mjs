@@ -5,5 +5,5 @@ import { addNodeToClone, runModule } from "./own-node.mjs";
 
 addNodeToClone();
 
-// `npx meridian` in a clone runs this file too, and uses the sources.
+// Skips the build for `npx meridian` in a clone, which also runs this file but uses the sources.
 if (process.env.npm_command !== "exec") await runModule(new URL("./build.node.ts", import.meta.url));
