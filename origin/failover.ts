@@ -77,7 +77,7 @@ export async function fetchWithFailover<Result>(
   for (;;) {
     const alive = kind === "safe" ? undefined : await firstAlive(left);
     const candidate = alive ?? left[0];
-    if (candidate === undefined) throw new Error("there is no origin to ask");
+    if (candidate === undefined) throw new Error("there is no origin to fetch from");
     untried.delete(candidate);
     left = left.slice(left.indexOf(candidate) + 1);
     const { result, elsewhere } = await candidate.send(kind === "safe" ? left.length : 0);

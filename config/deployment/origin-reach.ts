@@ -67,7 +67,7 @@ function obstaclesOf(origin: Origin, kind: OriginKind, ingress: Ingress): Record
 export function whyNoCertificate({ url }: Origin, proxied: readonly string[]): Obstacle | undefined {
   if (!proxied.includes(new URL(url).hostname)) return undefined;
   const detail =
-    `${url} is proxied by Cloudflare, which answers a client certificate with 520: ` +
+    `${url} is proxied by Cloudflare, which responds to a client certificate with 520: ` +
     "use a name of the server that is not proxied, or replace the certificate's binding with secretHeader";
   return { detail };
 }

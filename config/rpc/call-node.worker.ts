@@ -23,5 +23,5 @@ export const callNode = <Result>(node: Node, { path, message, timeoutMillis, aft
     const init = message === undefined ? {} : { method: "POST", body: JSON.stringify(message) };
     const response = await node.fetch(`${NODE_URL}${path}`, { ...init, signal });
     if (response.ok) return response.json<Result>();
-    throw new Error(`${path} was answered with ${response.status}: ${await response.text()}`);
+    throw new Error(`${path} got the status ${response.status}: ${await response.text()}`);
   });

@@ -74,7 +74,7 @@ async function deliveryOf(response: Response, { retried, partialSuccessOf }: Rec
   if (ok) return { kind: "sent" };
   if (!retried.includes(status) && !isFailedConnection(status)) return { kind: "dropped", status };
   const retryAfterMillis = retryAfterOf(headers.get("retry-after"), Date.now());
-  return { kind: "failed", problem: `the answer has the status ${status}`, retryAfterMillis };
+  return { kind: "failed", problem: `the response has the status ${status}`, retryAfterMillis };
 }
 
 /** Reads a body as text, until it ends, breaks off or exceeds `exportResponseCharacters.read`. */

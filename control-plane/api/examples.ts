@@ -297,7 +297,7 @@ export const EXAMPLES = {
     missingSecrets: [],
     nodes: [
       { kind: "hub", region: "weur", roundTripMillis: 6, clockAheadMillis: 0, facts: NODE_INFO },
-      { kind: "shard", region: "weur", index: 0, reason: "did not answer in time" },
+      { kind: "shard", region: "weur", index: 0, reason: "did not respond in time" },
     ],
   },
   edgeClock: { now: 1_798_293_600_000, isolate: NODE_INFO.isolate, colo: "AMS" },

@@ -28,7 +28,7 @@ export type ParsedFault =
 /** The kinds of faults, with their arguments, as the help lists them. */
 export const FAULT_KINDS: Readonly<Record<string, string>> = {
   "kill:REGION": "its process is killed, and restarts afterwards",
-  "freeze:REGION": "its process stops answering, but keeps its connections",
+  "freeze:REGION": "its process stops responding, but keeps its connections",
   "isolate:REGION": "it loses all other regions; clients and origins still reach it",
   "slow:REGION:MILLISECONDS": "its links to regions and origins take this much longer",
   "lossy:REGION:PERCENT": "its links lose packets, which arrive 200 ms later",
@@ -36,8 +36,8 @@ export const FAULT_KINDS: Readonly<Record<string, string>> = {
   "clock:REGION:SECONDS": "its clock is this far ahead, or behind if negative",
   "cut:REGION:REGION": "requests from the first to the second are lost",
   "origin-down": "origins refuse all connections",
-  "origin-down:NAME": "one origin refuses them; if its site has others, they answer",
-  "origin-silent": "origins do not answer",
+  "origin-down:NAME": "one origin refuses them; if its site has others, they respond",
+  "origin-silent": "origins do not respond",
   "origin-slow:MILLISECONDS": "origins take this much longer",
 };
 

@@ -106,7 +106,8 @@ async function conclude(
 ): Promise<ExitCode> {
   const { options, baseline, limits } = request;
   const complete = completeness(report.places);
-  if (complete === "none") return refuse("no-answers", `No probe was answered. ${report.notes[0] ?? ""}`, EXIT.failed);
+  if (complete === "none")
+    return refuse("no-answers", `No probe got a response. ${report.notes[0] ?? ""}`, EXIT.failed);
   const comparison = baseline && compareRuns(baseline, report, comparedPercentiles(limits));
   const where = baseline?.url === report.url ? "" : ` at another address, ${baseline?.url}`;
   const before = baseline ? `${options.compare}, measured ${new Date(baseline.startedAt).toISOString()}${where}` : "";

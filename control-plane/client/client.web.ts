@@ -207,7 +207,7 @@ async function send(
     const outcome = await callApi(options, { timeoutMillis: CLIENT_LIMITS.clientResponseMillis, ...call });
     if (outcome.kind === "response" && isWhole(outcome.text)) return { ...outcome, json: parseJson(outcome.text) };
     const failure: CallFailure =
-      outcome.kind === "response" ? { kind: "unreachable", cause: "the answer broke off" } : outcome;
+      outcome.kind === "response" ? { kind: "unreachable", cause: "the response broke off" } : outcome;
     const failed = failure.kind === "refused" ? failure : {};
     if (!mayRetry(failed, attempt)) throw errorOf(options.api, failure);
     await new Promise((resolve) => setTimeout(resolve, pauseAfter(failed, attempt, Math.random())));
@@ -243,11 +243,11 @@ function errorOf(api: string, failure: CallFailure): MeridianError {
 
 /** The error for a response that is not the API's. */
 const notTheApi = (api: string, status: number): MeridianError =>
-  new MeridianError("not-the-api", `${api} answered with status ${status}, but it is not Meridian's control API`);
+  new MeridianError("not-the-api", `${api} responded with status ${status}, but it is not Meridian's control API`);
 
 function unreachable(api: string, cause: unknown): MeridianError {
   // Node's `fetch` fails with "fetch failed", and has the reason in the cause.
   const error = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
   const reason = error instanceof Error ? error.message || error.name : String(error);
-  return new MeridianError("unreachable", `No answer from ${api}: ${reason}`, { cause });
+  return new MeridianError("unreachable", `No response from ${api}: ${reason}`, { cause });
 }

@@ -77,7 +77,7 @@ export function diversionOf(
     return { code: "access-refused", summary, advice: "Reload the page to log in." };
   }
   if (isChallenge(header)) {
-    const summary = `Cloudflare answered the request to ${api} with a challenge, which only a browser passes.`;
+    const summary = `Cloudflare responded to the request to ${api} with a challenge, which only a browser passes.`;
     return { code: "not-the-api", summary, advice: `${challengeAdvice(api)}.` };
   }
   const limit = limitOfResponse({ status, body });
@@ -103,12 +103,12 @@ export function diversionOf(
     ? `check ${both}, that the service token has not expired, and that a policy with the action Service Auth includes it.`
     : `create a service token, include it in a policy with the action Service Auth, and give it as ${both}.`;
   if (isLogin || (isRefusal && header("cf-access-domain") !== undefined)) {
-    const how = isLogin ? "it asks for a login" : `it answered ${status}`;
+    const how = isLogin ? "it asks for a login" : `it responded with ${status}`;
     const summary = `Cloudflare Access did not let the request through to ${api}: ${how}.`;
     return { code: "access-refused", summary, advice: `To pass it, ${step}` };
   }
   if (isRefusal) {
-    const summary = `${api} refused the request with status ${status}, but the answer is not from Meridian's control API.`;
+    const summary = `${api} refused the request with status ${status}, but the response is not from Meridian's control API.`;
     return { code: "not-the-api", summary, advice: `Check the address. If Cloudflare Access protects it, ${step}` };
   }
   if (target === undefined) return undefined;

@@ -63,12 +63,12 @@ async function request<Value>(
   // Status 0 is a redirect. The API sends none, so this is Cloudflare Access sending the user to its login page.
   if (status === 0) return failed(SESSION_OVER);
   const json = outcome.kind === "response" ? parseJson(outcome.text) : outcome.json;
-  if (json === undefined) return failed(invalid(status, `The answer to ${path} is not JSON (SyntaxError).`));
+  if (json === undefined) return failed(invalid(status, `The response to ${path} is not JSON (SyntaxError).`));
   if (outcome.kind === "refused") return failed(problemOf(status, json));
   const error = errorIn(json, name, SHAPES);
   if (error === undefined) return { kind: "value", value: json as Value };
   return failed(
-    invalid(status, `The answer to ${path} does not match this page's version (${error}). Reload the page.`),
+    invalid(status, `The response to ${path} does not match this page's version (${error}). Reload the page.`),
   );
 }
 
@@ -127,7 +127,7 @@ async function readTail(
     : NO_RESPONSE;
 }
 
-const NO_RESPONSE: PageProblem = { status: 0, title: "No answer", errors: [] };
+const NO_RESPONSE: PageProblem = { status: 0, title: "No response", errors: [] };
 
 const SESSION_OVER: PageProblem = {
   status: 302,
@@ -138,7 +138,7 @@ const SESSION_OVER: PageProblem = {
 
 const invalid = (status: number, detail: string): PageProblem => ({
   status,
-  title: "The answer is invalid",
+  title: "The response is invalid",
   detail,
   errors: [],
 });

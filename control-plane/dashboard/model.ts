@@ -98,7 +98,7 @@ export function problemOf(status: number, body: unknown): PageProblem {
   return {
     status,
     ...(typeof entry.code === "string" && { code: entry.code }),
-    title: typeof entry.title === "string" ? entry.title : `The answer was ${status}`,
+    title: typeof entry.title === "string" ? entry.title : `The status was ${status}`,
     ...(typeof entry.detail === "string" && { detail: entry.detail }),
     errors: errors.flatMap(({ pointer, detail }) =>
       typeof pointer === "string" && typeof detail === "string" ? [{ pointer, detail }] : [],

@@ -29,14 +29,15 @@ export function verdictOf(state: PageState, silence: string): PageVerdict {
     const { status, title } = connection.problem;
     return {
       tone: "bad",
-      sentence: status === 0 || status >= 500 ? "The control API does not answer" : title,
+      sentence: status === 0 || status >= 500 ? "The control API does not respond" : title,
       detail: regions ? "What you see below is the last known state." : "The state of the regions is unknown.",
       action: `${silence} Retrying.`,
       since: { at: connection.since, seen: false },
       others: alerts,
     };
   }
-  if (!regions) return { tone: "unknown", sentence: "Asking the regions", detail: "This takes a moment.", others: [] };
+  if (!regions)
+    return { tone: "unknown", sentence: "Querying the regions", detail: "This takes a moment.", others: [] };
   const serving = servingOf(state);
   const [first, ...others] = alerts;
   if (first === undefined) {

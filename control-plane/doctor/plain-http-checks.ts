@@ -20,13 +20,13 @@ export async function checkPlainHttp(
   const server = new URL(url).origin;
   const response = await get({ server, path: page.pathname, headers: {} });
   if (!("status" in response))
-    return [unsettled(CHECK, `this machine cannot ask ${url}: ${response.clause}`, "Run this where port 80 is open")];
+    return [unsettled(CHECK, `this machine cannot reach ${url}: ${response.clause}`, "Run this where port 80 is open")];
   if (isChallenged(response)) return [unsettled(CHECK, ZONE_SIGNS.challenge.finding, ZONE_SIGNS.challenge.advice)];
   const error = whyNotRedirected(url, response);
   const result = error === undefined ? ok(CHECK, `${url} redirects to https`) : warning(CHECK, error, REDIRECT_ADVICE);
   const token = await get({ server, path: CHALLENGE_PATH, headers: {} });
   if (!("status" in token) || !isOwnRefusal(token)) return [result];
-  const detail = `Meridian answers ${server}/.well-known/acme-challenge/ with ${token.status}, so the server cannot renew a certificate that way`;
+  const detail = `Meridian responds to ${server}/.well-known/acme-challenge/ with ${token.status}, so the server cannot renew a certificate that way`;
   return [
     result,
     warning(

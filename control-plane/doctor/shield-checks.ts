@@ -50,7 +50,7 @@ function checkShield({ origin, shield, decidedBy, regions }: OriginTimes): Check
   const listed = ranked.map((times) => `${times.region} ${Math.round(min(times))}`).join(", ");
   const took = `fastest responses: ${listed} ms`;
   if (timed.some((a) => timed.some((b) => isTooFast(a, b)))) {
-    const reason = `something near each region answers for the origin (${took})`;
+    const reason = `something near each region responds for the origin (${took})`;
     return unsettled(check, reason, "If that is a CDN, set place by where its server runs. Otherwise nothing to do");
   }
   const others = ranked.filter((times) => times !== own);

@@ -60,7 +60,7 @@ export class Acceptance {
     if (!(await this.#join()))
       return refused(
         "not-joined",
-        "this hub's log or its set of regions is new, and too few other regions' hubs have answered since",
+        "this hub's log or its set of regions is new, and too few other regions' hubs have responded since",
       );
     const { by, idempotencyKey: key } = command;
     if (key === undefined) return this.#append({ ...command, scopes }, digest);

@@ -59,14 +59,14 @@ export function originAdvice(survey: SiteSurvey, site: Recognized): OriginAdvice
   if (seen.some((one) => isThroughCloudflare(one) || isFromZoneCache(one))) originNotes.push(CLOUDFLARE);
   if (seen.some(isFromCache)) {
     originNotes.push(
-      "Another cache answers for this site. After a purge it may still return old responses: purge it first, or use a name of the server behind it if there is one (docs/reference/origins.md#an-origin-behind-another-cache).",
+      "Another cache responds for this site. After a purge it may still return old responses: purge it first, or use a name of the server behind it if there is one (docs/reference/origins.md#an-origin-behind-another-cache).",
     );
   }
   return { origin, originNotes, warnings };
 }
 
 const CLOUDFLARE =
-  "Cloudflare answers for this name. If that is your zone, keep the name: a deployment reaches the server in its DNS record, past Cloudflare's cache, and cannot use the server's bare address.";
+  "Cloudflare responds for this name. If that is your zone, keep the name: a deployment reaches the server in its DNS record, past Cloudflare's cache, and cannot use the server's bare address.";
 
 const WAGTAIL =
   "Before you give Wagtail's pages a TTL, let it purge them through npx meridian relay (docs/reference/migration.md#setting-up-the-site). It purges neither a page that becomes restricted nor a deleted document, so give /documents/* no TTL.";

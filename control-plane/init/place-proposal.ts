@@ -59,7 +59,7 @@ export function proposePlace(seen: readonly Pick<Seen, "headers">[], all: readon
   const unknown = (reason: string): PlaceProposal => ({ kind: "unknown", reason });
   const proxy = proxyIn(seen);
   if (proxy !== undefined)
-    return unknown(`${proxy} answers for the site, and its address says nothing about the server`);
+    return unknown(`${proxy} responds for the site, and its address says nothing about the server`);
   if (all.length === 0) return unknown("the site's address could not be looked up");
   const addresses = all.filter(({ address }) => parseIpAddress(address)?.lookup !== undefined);
   if (addresses.length === 0) return unknown("a local or private address says nothing about the server's place");

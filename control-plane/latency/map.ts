@@ -57,7 +57,7 @@ export function drawMap(outline: Outline, places: readonly PlaceReport[], width:
   }
   for (const id of responding) squares.push(labels.place(outline.project(REGIONS[id].place), id, "region-label"));
   return (
-    `<svg class="map" viewBox="0 0 ${width} ${height}" role="img" aria-label="Places, and the regions that answered them">` +
+    `<svg class="map" viewBox="0 0 ${width} ${height}" role="img" aria-label="Places, and the regions that served them">` +
     `<path class="land" d="${outline.path}"/><g class="arcs">${arcs.join("")}</g>${squares.join("")}${dots.join("")}</svg>`
   );
 }

@@ -28,9 +28,9 @@ export async function callLauncher(
   const init = { method, headers: { Authorization: `Bearer ${token}` }, signal: AbortSignal.timeout(max) };
   const response = await fetch(`${admin}${path}`, init).catch(() => undefined);
   if (response === undefined)
-    throw new Error(`the launcher at ${admin} does not answer: start it with npx meridian up`);
+    throw new Error(`the launcher at ${admin} does not respond: start it with npx meridian up`);
   const body = upgradeLauncherResponse(await response.json()) as LauncherResponse & { readonly detail?: string };
-  if (!response.ok) throw new Error(body.detail ?? `the launcher answered ${response.status} to ${path}`);
+  if (!response.ok) throw new Error(body.detail ?? `the launcher responded with ${response.status} to ${path}`);
   return body;
 }
 

@@ -21,12 +21,12 @@ export async function queryHealth(controlPort: number): Promise<"well" | { reado
   try {
     const response = await fetch(`http://127.0.0.1:${controlPort}/v1/health`);
     const said = await response.text();
-    if (response.status >= 500) return { lacks: `its control API answers ${response.status}` };
+    if (response.status >= 500) return { lacks: `its control API responds with ${response.status}` };
     const { status, detail } = JSON.parse(said) as { readonly status?: string; readonly detail?: string };
     return status === "degraded" ? { lacks: detail ?? "its hub accepts no purges" } : "well";
   } catch (error) {
     // No response, or not the API's: the caller retries.
-    return { lacks: `its control API does not answer (${(error as Error).message})` };
+    return { lacks: `its control API does not respond (${(error as Error).message})` };
   }
 }
 

@@ -70,14 +70,14 @@ const FIGURES: readonly PlacelessPanel[] = [
   }),
   figure({
     title: "Regions down",
-    about: "Regions that do not answer, or accept no purges. The next region serves their clients.",
+    about: "Regions that do not respond, or accept no purges. The next region serves their clients.",
     queries: [{ expr: countOf("meridian_region_up == 0"), legend: "regions" }],
     unit: "none",
     steps: NONE_IS_GOOD,
   }),
   figure({
     title: "Origins down",
-    about: "Origins that did not answer their latest requests from some region.",
+    about: "Origins that did not respond to their latest requests from some region.",
     queries: [{ expr: countOf("max by (origin) (meridian_origin_health) == 2"), legend: "origins" }],
     unit: "none",
     steps: NONE_IS_GOOD,
@@ -110,7 +110,7 @@ const FIGURES: readonly PlacelessPanel[] = [
   figure({
     title: "Hit ratio",
     about:
-      "Edge and region hits over the requests that a cache could have answered. A hit at another region's shield counts as a miss.",
+      "Edge and region hits over the requests that a cache could have served. A hit at another region's shield counts as a miss.",
     queries: [{ expr: hitRatio(), legend: "hit ratio" }],
     unit: "percentunit",
     steps: [[null, "blue"]],
@@ -194,7 +194,7 @@ const CLIENTS: readonly PlacelessPanel[] = [
   }),
   chart({
     title: "Excluded from hit ratios",
-    about: "No cache could have answered these requests. Meridian's own errors count as misses.",
+    about: "No cache could have served these requests. Meridian's own errors count as misses.",
     queries: [
       { expr: `${requests("", BLOCKED)} or vector(0)`, legend: "blocked" },
       { expr: `${requests("", BY_RULE)} or vector(0)`, legend: "rules' redirects and CORS preflights" },
@@ -233,7 +233,8 @@ const ORIGINS: readonly PlacelessPanel[] = [
   }),
   bands({
     title: "Origin health",
-    about: "The worst verdict among the regions that ask an origin, from the requests of their edges and shards.",
+    about:
+      "The worst verdict among the regions that fetch from an origin, from the requests of their edges and shards.",
     queries: [{ expr: `max by (origin) (${chosen("meridian_origin_health")})`, legend: "{{origin}}" }],
     width: 8,
     height: 8,
@@ -312,7 +313,7 @@ const STORAGE: readonly PlacelessPanel[] = [
   }),
   evictionsChart("Memory evictions", "memory", "Raising `memoryMiB` helps only if it is far below its default."),
   evictionsChart("Disk evictions", "disk", "For more room, raise `shelfMiB`, or add shards."),
-  evictionsChart("Edge evictions", "edge", "An edge's memory has a fixed size, and shards answer the rest."),
+  evictionsChart("Edge evictions", "edge", "An edge's memory has a fixed size, and shards serve the rest."),
   chart({
     title: "Memory cache size",
     about: "Bytes of the responses in the memory of each region's shards.",

@@ -130,7 +130,7 @@ async function startMonitor(program: MonitorProgram): Promise<RunningMonitor> {
     if (isOver) throw new Error(`${name} has exited; ${logFile} says why`);
     if (performance.now() > deadline) {
       await stop();
-      throw new Error(`${name} does not answer on ${url}; ${logFile} may say why`);
+      throw new Error(`${name} does not respond on ${url}; ${logFile} may say why`);
     }
     await sleep(100);
   }

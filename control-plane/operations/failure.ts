@@ -43,7 +43,7 @@ export function describeFailure(failure: CommandFailure, options: object = {}): 
       return describeUnreachable(failure.api, failure.code, failure.detail);
     case "not-the-api":
       return [
-        `${failure.api} is not Meridian's control API: it answered ${failure.status} to ${failure.path}.`,
+        `${failure.api} is not Meridian's control API: it responded with ${failure.status} to ${failure.path}.`,
         "The control API has an address of its own, which npx meridian up shows (usually http://127.0.0.1:8786). Give it with --api, or omit --api for the local run.",
       ];
     case "diverted":
@@ -96,7 +96,7 @@ function describeUnreachable(api: string, code: string, detail: string): string[
     case "UND_ERR_BODY_TIMEOUT":
     case "UND_ERR_CONNECT_TIMEOUT":
       return [
-        `${api} did not answer in time.`,
+        `${api} did not respond in time.`,
         "Is its region up? Try again, or use another region's API with --api URL.",
       ];
     default: {
@@ -174,7 +174,7 @@ function describeProblem({ problem, tokenGiven }: Extract<CommandFailure, { kind
     case 429:
       return [summary, "Wait a moment, and try again."];
     case 503:
-      return [summary, "It is safe to try again; npx meridian status shows which regions answer."];
+      return [summary, "It is safe to try again; npx meridian status shows which regions respond."];
     default:
       return [summary, ...furtherErrors(problem)];
   }

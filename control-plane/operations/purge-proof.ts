@@ -60,7 +60,7 @@ export function provePurge(
   if (having.length > 0) proven.push(`${having.length} of ${regions.length} regions report it in their logs.`);
   if (applied) proven.push("The regions report that their shards have acknowledged it.");
   if (lacking.length > 0) notProven.push(`These regions do not have it yet: ${lacking.join(", ")}.`);
-  if (silent.length > 0) notProven.push(`These regions did not answer: ${silent.join(", ")}.`);
+  if (silent.length > 0) notProven.push(`These regions did not respond: ${silent.join(", ")}.`);
   if (!applied && receipt.edgeLeasesUntil !== undefined)
     notProven.push(`The receipt is ${receipt.state}: edges may serve their copies until ${receipt.edgeLeasesUntil}.`);
   else if (!applied)

@@ -77,7 +77,7 @@ async function download(into) {
   // npm would retry for 70 seconds without a network. Without `--force`, it refuses a project whose `devEngines` names pnpm.
   const options = "--fetch-retry-mintimeout=200 --force --no-dry-run --ignore-scripts --loglevel=error";
   await run(`npm pack ${release} ${options}`, variables).catch(({ stderr, killed }) => {
-    const said = killed ? ["no answer in time"] : stderr.trim().split("\n").slice(0, 4);
+    const said = killed ? ["no response in time"] : stderr.trim().split("\n").slice(0, 4);
     const remedy = "Run the command once more where npm can reach your package registry. Later runs need no network.";
     throw new Error([`npm could not fetch ${release}:`, ...said.map((line) => `  ${line}`), remedy].join("\n"));
   });

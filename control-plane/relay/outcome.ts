@@ -33,7 +33,7 @@ export const has = <Value = Record<string, unknown>>(
 
 /** Explains a response that is not the API's. */
 export const foreignDetailOf = ({ status, diversion }: ApiReply): string =>
-  diversion ? `${diversion.summary} ${diversion.advice}` : `the answer (${status}) is not the control API's`;
+  diversion ? `${diversion.summary} ${diversion.advice}` : `the response (${status}) is not the control API's`;
 
 /** A problem's detail, with that of its first error. */
 export const detailOf = ({ detail, errors }: Problem): string =>

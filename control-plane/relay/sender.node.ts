@@ -150,5 +150,5 @@ export function silenceOf(endpoint: RelayEndpoint, cause: unknown): string {
   // Node's `fetch` fails with "fetch failed", and has the reason in the cause.
   const error = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
   const reason = error instanceof Error ? error.message || error.name : String(error);
-  return withProxy(`no answer from ${endpoint.api}: ${reason}`, endpoint);
+  return withProxy(`no response from ${endpoint.api}: ${reason}`, endpoint);
 }

@@ -38,8 +38,8 @@ const ERRORS: ReadonlyMap<string, ConnectionError> = new Map([
   ["EPERM", connection("this machine forbids the connection")],
   ["ETIMEDOUT", connection("it did not accept the connection in time")],
   ["UND_ERR_CONNECT_TIMEOUT", connection("it did not accept the connection in time")],
-  ["UND_ERR_HEADERS_TIMEOUT", connection("it did not answer in time", "perhaps")],
-  ["UND_ERR_BODY_TIMEOUT", connection("it did not finish its answer in time", "perhaps")],
+  ["UND_ERR_HEADERS_TIMEOUT", connection("it did not respond in time", "perhaps")],
+  ["UND_ERR_BODY_TIMEOUT", connection("it did not finish its response in time", "perhaps")],
   ["ECONNRESET", connection("it closed the connection", "perhaps")],
   ["UND_ERR_SOCKET", connection("it closed the connection", "perhaps")],
   ["DEPTH_ZERO_SELF_SIGNED_CERT", certificate("its certificate is self-signed")],
@@ -57,11 +57,11 @@ const ERRORS: ReadonlyMap<string, ConnectionError> = new Map([
   ],
   [
     "HPE_INVALID_CONSTANT",
-    { kind: "request", clause: "its answer is not HTTP", advice: NOT_PLAIN_ADVICE, sent: "perhaps" },
+    { kind: "request", clause: "its response is not HTTP", advice: NOT_PLAIN_ADVICE, sent: "perhaps" },
   ],
   [
     "HPE_INVALID_VERSION",
-    { kind: "request", clause: "its answer is not HTTP", advice: NOT_PLAIN_ADVICE, sent: "perhaps" },
+    { kind: "request", clause: "its response is not HTTP", advice: NOT_PLAIN_ADVICE, sent: "perhaps" },
   ],
   [
     "UND_ERR_HEADERS_OVERFLOW",
@@ -93,7 +93,8 @@ export function connectionError(code: string, detail: string): ConnectionError {
   if (/^ERR_(SSL|TLS|OSSL)_/.test(code) || code === "EPROTO") {
     return { kind: "tls", clause: `TLS with it failed (${code})`, sent: "nothing" };
   }
-  if (/^HPE_/.test(code)) return { kind: "request", clause: `its answer is not valid HTTP (${code})`, sent: "perhaps" };
+  if (/^HPE_/.test(code))
+    return { kind: "request", clause: `its response is not valid HTTP (${code})`, sent: "perhaps" };
   if (/^ERR_(INVALID|HTTP_INVALID)/.test(code)) {
     return { kind: "request", clause: `this request cannot be sent (${detail})`, sent: "nothing" };
   }

@@ -20,7 +20,7 @@ export function whyNotRedirected(url: string, { status, headers }: Head): string
   const isRedirect = status >= 300 && status < 400 && headers.location !== undefined;
   const target = isRedirect ? resolved(headers.location ?? "", url) : undefined;
   if (target?.protocol === "https:") return undefined;
-  const behaviour = target === undefined ? `answers ${status}` : `redirects to ${target.href}`;
+  const behaviour = target === undefined ? `responds with ${status}` : `redirects to ${target.href}`;
   return `${url} ${behaviour} instead of a redirect to https, so passwords and cookies can travel unencrypted`;
 }
 

@@ -48,7 +48,7 @@ export const zoneSignsOf = (response: SeenResponse): ZoneSign[] => [
 /** For each sign what it means and what to do, both without a final full stop. */
 export const ZONE_SIGNS: Readonly<Record<ZoneSign, { readonly finding: string; readonly advice: string }>> = {
   challenge: {
-    finding: "Cloudflare answers with a challenge, which only a browser passes",
+    finding: "Cloudflare responds with a challenge, which only a browser passes",
     advice: CHALLENGE_ADVICE,
   },
   "browser-ttl": {

@@ -365,7 +365,7 @@ class RunningCdn<Env> implements Cdn<Env> {
       if (outcome === "hit") return withStatus(url, response, status);
       if (outcome === "none")
         throw new Error(
-          `${url} is not cached: Meridian answers ${response.status} itself. ${await response.text()}`.trim(),
+          `${url} is not cached: Meridian responds with ${response.status} itself. ${await response.text()}`.trim(),
         );
       if (outcome === "bypass" || sent === REQUESTS_UNTIL_HIT) {
         await response.body?.cancel();

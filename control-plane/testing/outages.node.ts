@@ -59,7 +59,7 @@ export class Outages {
   #faultNamed(name: string): LocalFault {
     if (!USABLE.map(kindOf).includes(kindOf(name))) {
       const why = NEED_TIMEOUTS.includes(kindOf(name))
-        ? `only a timeout would reveal "${name}", and a CDN for tests waits however long an answer takes`
+        ? `only a timeout would reveal "${name}", and a CDN for tests waits however long a response takes`
         : `there is no fault "${name}"`;
       throw new Error(`cdn.chaos: ${why}. The faults for tests are ${USABLE.join(", ")}.`);
     }

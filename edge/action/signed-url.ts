@@ -105,7 +105,7 @@ export function checkSignature(
     readonly now: EpochMillis;
   },
 ): Checked {
-  if (parameters.length === 0) return refused("signature-missing", "This URL is answered only with a signature.");
+  if (parameters.length === 0) return refused("signature-missing", "This URL is served only with a signature.");
   const given = new Map(
     parameters.map((part) => [part.slice(0, part.indexOf("=")), part.slice(part.indexOf("=") + 1)]),
   );

@@ -87,7 +87,7 @@ function refusedFills(misses: Misses, { traffic }: Evidence): DraftAdvice {
     kind: "check",
     misses,
     requests: misses.reduce((sum, { requests }) => sum + requests, 0),
-    finding: `the origin answers visitors differently than Meridian's own request for the cache, the fill. They sent ${lacking}, and the fill did not.`,
+    finding: `the origin responds to visitors differently than to Meridian's own request for the cache, the fill. They sent ${lacking}, and the fill did not.`,
     steps: [
       {
         text: traffic

@@ -367,7 +367,7 @@ const ACCEPT_FILLS: OriginRemedy = {
   fits: (one) => unlistable(one).length > 0,
   mend: (one) => ({ ...one, needs: one.needs?.filter((name) => !UNLISTABLE.includes(name)) }),
   finding: ([first]) =>
-    `the origin answers differently without a visitor's ${unlistable(first).map(headerName).join(" and ")}`,
+    `the origin responds differently without a visitor's ${unlistable(first).map(headerName).join(" and ")}`,
   step: () => ({
     text: "Let the origin treat a fill like a browser's request, or give fills a constant value with actions.request.set. If phones get other pages, set key.device, and let it read Meridian-Device. Fills have no Referer, and:",
     lines: [`User-Agent: ${FILL_AGENT}`],

@@ -27,13 +27,13 @@ export const REGION_FAILURES = {
   storageFailed: refused(
     503,
     "storage-failed",
-    "A region cannot use its storage, most often because its disk is full, and no other region could answer.",
+    "A region cannot use its storage, most often because its disk is full, and no other region could respond.",
     "destination_unavailable",
   ),
   "broke-off": refused(
     502,
     "region-broke-off",
-    "A region is running, but closed this request before it answered.",
+    "A region is running, but closed this request before it responded.",
     "connection_terminated",
   ),
   overloaded: refused(
@@ -57,7 +57,7 @@ export const REGION_FAILURES = {
   late: refused(
     504,
     "too-late",
-    "The region did not answer within the time limit of a request.",
+    "The region did not respond within the time limit of a request.",
     "http_response_timeout",
   ),
   "lost-on-the-way": refused(

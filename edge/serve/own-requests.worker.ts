@@ -20,7 +20,7 @@ export async function serveOwnRequest(request: Request, env: Environment): Promi
     // Only a client that knows the version's id causes calls to the regions.
     const match: DeploymentMatch = env.VERSION === undefined ? "unknown" : isSame ? await matchOfRegions(env) : "other";
     // The response is an error that must not be stored, so that no cache in front of Meridian serves it as the page.
-    return refuse(409, "deployment-check", "This request only asks which deployment answers.", [
+    return refuse(409, "deployment-check", "This request only checks which deployment responds.", [
       DEPLOYMENT_HEADER,
       match,
     ]);

@@ -10,7 +10,7 @@ type Wording = Readonly<Record<"title" | "sentence", string>>;
 
 const FAILURE: Wording = {
   title: "This page is not available",
-  sentence: "The site cannot answer at the moment. Please try again in a minute.",
+  sentence: "The site cannot respond at the moment. Please try again in a minute.",
 };
 const REFUSALS: Readonly<Record<number, Wording>> = {
   403: { title: "Access denied", sentence: "You do not have access to this page." },

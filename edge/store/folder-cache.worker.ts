@@ -65,7 +65,7 @@ export class FolderCache implements RecordCache {
     const { ok, status } = await this.#folder.fetch(address, { method: "PUT", body });
     // A record that was deleted meanwhile must leave no file, because nothing would count that file.
     if (this.#files.get(url)?.address !== address) await this.#remove(address);
-    if (!ok) throw new Error(`the store's folder answered ${status}`);
+    if (!ok) throw new Error(`the store's folder responded with ${status}`);
   }
 
   async delete(url: string): Promise<void> {

@@ -56,7 +56,7 @@ export class Shop {
     const before = Math.floor(this.#flaky * rate);
     this.#flaky += 1;
     const fails = Math.floor(this.#flaky * rate) > before;
-    if (fails) return html(plainPage("Out of order", "This answer fails now and then, as asked."), FAILED, 503);
+    if (fails) return html(plainPage("Out of order", "This response fails now and then, as requested."), FAILED, 503);
     return html(plainPage("Lucky", "This time it worked."), [["Cache-Control", "public, max-age=1"]]);
   }
 
@@ -79,5 +79,5 @@ export class Shop {
 function fail(visit: ShopVisit): Reply {
   const status = Number(visit.url.searchParams.get("status") ?? 500);
   const isStatus = Number.isInteger(status) && status >= 400 && status <= 599;
-  return html(plainPage("Failed", "This answer fails, as asked."), FAILED, isStatus ? status : 500);
+  return html(plainPage("Failed", "This response fails, as requested."), FAILED, isStatus ? status : 500);
 }

@@ -68,7 +68,7 @@ export async function sendSlowly(url: URL, response: ServerResponse): Promise<vo
   const delay = numberOf(url, "ms", 2000, MAX_SLOW_MILLIS);
   await sleep(delay);
   response.writeHead(200, { "Content-Type": "text/html; charset=utf-8", "Cache-Control": "public, max-age=60" });
-  response.end(plainPage("Good things take time", `This answer took ${delay} ms, as asked.`));
+  response.end(plainPage("Good things take time", `This response took ${delay} ms, as requested.`));
 }
 
 /** `/stream?events=&ms=`: server-sent events, numbered. */

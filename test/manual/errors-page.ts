@@ -30,7 +30,7 @@ const DOOR_LOG = "The logs in .meridian/logs have the reason.";
 const LOCAL_ERRORS: ErrorTexts = {
   "bad-request": [400, "the request is not valid HTTP", "Correct the client. The local run has no HTTPS."],
   "request-timeout": [408, "the request's headers did not arrive in time", "Send it again."],
-  "bad-answer": [502, "a region's answer could not be forwarded", DOOR_LOG],
+  "bad-answer": [502, "a region's response could not be forwarded", DOOR_LOG],
   unreachable: [503, "no region's process can be reached", "npx meridian region list shows the processes."],
   "too-many-connections": [503, "the port has too many open connections", "Let the client reuse its connections."],
 };
@@ -71,7 +71,7 @@ const STALE = `If Meridian [serves an expired response](caching.md#lifetimes), \
 | detail | meaning |
 |---|---|
 | \`refreshing\` | A new response is being fetched in the background (\`stale-while-revalidate\`). |
-| \`origin-503\`, or another status | The origin has answered with this error (\`stale-if-error\`). |
+| \`origin-503\`, or another status | The origin has responded with this error (\`stale-if-error\`). |
 | \`origin-error\` | Another visitor's request for this URL has just failed. |
 | \`late\` | The origin's fetch is over ${STALE_AFTER_MILLIS / 1_000} seconds old, or the request's time is up. |
 | the code of [an error](#errors) | The visitor would have got this error. |

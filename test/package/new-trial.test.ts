@@ -53,7 +53,7 @@ test("a trial waits for its certificate, its Worker and its objects, and says so
   };
   const output = await deploy();
   expect(output).toMatch(
-    /Waiting .*certificate is not ready.*instead of the Worker.*Objects do not answer.* is a hit .*exit 0/,
+    /Waiting .*certificate is not ready.*instead of the Worker.*Objects do not respond.* is a hit .*exit 0/,
   );
   expect(output).not.toMatch(ZONE_ADVICE);
 });

@@ -195,14 +195,14 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with failures
     await page.getByRole("link", { name: "Requests" }).click();
     const errors = page.getByRole("table", { name: "Latest errors" });
     expect(await errors.getByRole("row").last().innerText()).toMatch(
-      /^\/api\/stock.*\s500\s+4\s+the origin answers with an error/s,
+      /^\/api\/stock.*\s500\s+4\s+the origin responds with an error/s,
     );
   });
 
   it("begins a failing URL's dialog with its status, and gives no advice on caching", async () => {
     await urls().getByRole("link", { name: "/api/stock" }).click();
     const dialog = page.getByRole("dialog", { name: "/api/stock" });
-    await dialog.getByText(/^Status 500, last at .*\d\d:\d\d: the origin answers with an error/).waitFor();
+    await dialog.getByText(/^Status 500, last at .*\d\d:\d\d: the origin responds with an error/).waitFor();
     await shoot("failing URL");
     expect(await dialog.innerText()).not.toMatch(/cached|TTL|Gain/);
   });

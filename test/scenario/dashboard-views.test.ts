@@ -142,7 +142,7 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     it("show requests as they happen, as text, until paused", async () => {
       const table = page.getByRole("table", { name: "Live requests" });
       await table.getByText("GET shop.example/<b>coffee</b>").waitFor();
-      await page.getByText("apac did not answer. 170 more were too many to show.").waitFor();
+      await page.getByText("apac did not respond. 170 more were too many to show.").waitFor();
       await page.getByRole("button", { name: "Pause" }).click();
       await page.getByText("Not listening.").waitFor();
       expect(await table.getByRole("row").count()).toBe(4);

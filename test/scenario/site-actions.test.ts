@@ -85,7 +85,7 @@ test("every kind of guard holds with and without a final slash, as an explanatio
   expect([await statusOf("/products/6"), await statusOf("/products/6/")]).toEqual([200, 429]);
   expect([await statusOf("/products/7"), await statusOf("/products/8/")]).toEqual([401, 403]);
   const { out } = await run(registerExplain, "explain", `${WWW}/products/5`, "--from", "DE");
-  expect(out).toMatch(/answers with 403.*route +all\n.*guards +also those of the route office/s);
+  expect(out).toMatch(/responds with 403.*route +all\n.*guards +also those of the route office/s);
 });
 
 test("the bare host is redirected, although no route matches it", async () => {

@@ -189,7 +189,7 @@ test.each([
     /^\/behind is not cached \(status 200, no-store\): \w.*\n\/behind .*\n(?:.*\n)+ +Meridian-CDN-Cache-Control: /,
   ],
   ["/live", {}, /^\/live is not cached \(status 200, /],
-  ["/page", { from: "Atlantis" }, /Meridian answers 400 itself.*must be a country/s],
+  ["/page", { from: "Atlantis" }, /Meridian responds with 400 itself.*must be a country/s],
 ])("waiting for %s with %j to be cached fails with the reason", async (path, init, reason) => {
   await expect(cdn.cached(path, init)).rejects.toThrow(reason);
 });
@@ -232,7 +232,7 @@ test.each<[method: keyof Cdn, unknown[], string]>([
   ...["freeze:weur", "isolate:weur", "cut:weur:apac", "origin-silent"].map((fault): ["chaos", string[], string] => [
     "chaos",
     [fault],
-    `only a timeout would reveal "${fault}", and a CDN for tests waits however long an answer takes. The faults for`,
+    `only a timeout would reveal "${fault}", and a CDN for tests waits however long a response takes. The faults for`,
   ]),
 ])("%s refuses %j", async (method, given, message) => {
   await expect(async () => Reflect.apply(cdn[method] as () => unknown, cdn, given)).rejects.toThrow(message);

@@ -94,28 +94,28 @@ export const UNCACHED_CAUSES: CauseTexts = {
     advice: "If guests never send that form, give the page a TTL with fetchOrigin (docs/reference/own-code.md).",
   },
   "cross-origin": {
-    text: "the origin answers requests from other sites differently, without Vary: Origin",
+    text: "the origin responds to requests from other sites differently, without Vary: Origin",
     advice: SEE_THE_ADVISOR,
   },
   parameters: {
     text: "the URL redirects to another site, and requests have parameters that are not in the key",
-    advice: "Let the edge answer it with actions.redirect, or add the parameters to key.query.",
+    advice: "Let the edge respond to it with actions.redirect, or add the parameters to key.query.",
   },
   "fill-differs": {
     text: "a request without the visitors' headers and cookies gets another status, type, redirect or content than they do",
     advice: SEE_THE_ADVISOR,
   },
   "fill-fails": {
-    text: "the origin answers visitors, but sends an error to a request without their headers",
+    text: "the origin serves visitors, but sends an error to a request without their headers",
     advice: SEE_THE_ADVISOR,
   },
   "fill-limited": {
-    text: "the origin's rate limit counts all of Meridian's fills as one client, and answers them with 429",
+    text: "the origin's rate limit counts all of Meridian's fills as one client, and responds to them with 429",
     advice: SEE_THE_ADVISOR,
   },
   personal: { text: "the response was made for one client" },
   "other-cache": {
-    text: "a cache in front of the origin answered, perhaps with content from before a purge",
+    text: "a cache in front of the origin responded, perhaps with content from before a purge",
     advice: "This ends a minute after the purge. To avoid it, let that cache bypass Meridian's requests.",
   },
   vary: {
@@ -144,7 +144,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
   "must-understand": { text: "the origin allows caching only what the cache understands (must-understand)" },
   status: { text: "responses with this status are not cached" },
   "origin-error": {
-    text: "the origin answers with an error (5xx)",
+    text: "the origin responds with an error (5xx)",
     advice: "npx meridian tail --status 5xx shows these requests. The origin's own log has the reason.",
   },
   "shield-error": { text: "the shield got no response from the origin", advice: "The error's code has the reason." },
@@ -183,7 +183,7 @@ export type FallbackCause = (typeof LABEL_VALUES.reason)[number];
 
 const FALLBACK_CAUSES: Readonly<Record<FallbackCause, CauseText>> = {
   "shards-unavailable": {
-    text: "no shard could answer, so the edge asked the origin",
+    text: "no shard could respond, so the edge fetched from the origin",
     advice: "npx meridian status shows the regions.",
   },
   "shard-overloaded": {
@@ -191,11 +191,11 @@ const FALLBACK_CAUSES: Readonly<Record<FallbackCause, CauseText>> = {
     advice: "If it lasts, add shards with npx meridian region shards.",
   },
   "no-free-connection": {
-    text: "the shield had no free connection, so the edge asked the origin",
+    text: "the shield had no free connection, so the edge fetched from the origin",
     advice: "If it is frequent, add shards to the shield with npx meridian region shards.",
   },
   "shard-challenged": {
-    text: "Cloudflare challenged the shard's request to the origin, so the edge asked the origin",
+    text: "Cloudflare challenged the shard's request to the origin, so the edge fetched from the origin",
     advice: EXEMPT_FROM_CHALLENGE,
   },
 };
@@ -203,7 +203,7 @@ const FALLBACK_CAUSES: Readonly<Record<FallbackCause, CauseText>> = {
 /** Reasons why a request bypassed the cache. */
 export const BYPASS_CAUSES: CauseTexts = {
   redirect: { text: "the route redirects it" },
-  preflight: { text: "the route answers preflights" },
+  preflight: { text: "the route responds to preflights" },
   bypass: { text: "the route or the method bypasses the cache" },
   "bypass-cookie": {
     text: "requests have a login or preview cookie, or one of bypassCookies, as logged-in users do",
@@ -221,7 +221,7 @@ export const BYPASS_CAUSES: CauseTexts = {
   },
   "selecting-value-too-long": { text: "a header in the key has a very long value" },
   "plain-http": {
-    text: "the visitor uses plain HTTP and the origin is https, so the server's port 80 answers",
+    text: "the visitor uses plain HTTP and the origin is https, so the server's port 80 responds",
     advice: "Let the server redirect to https, or give the route actions.redirect with https: true.",
   },
   "resumable-upload": { text: "a client asks where to resume an upload, which only the origin knows" },

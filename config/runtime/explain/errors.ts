@@ -9,7 +9,7 @@ export type ErrorText = readonly [status: number, text: string, advice: string];
 
 export type ErrorTexts = Readonly<Record<string, ErrorText>>;
 
-const RUN_THE_DOCTOR = "npx meridian doctor asks every origin.";
+const RUN_THE_DOCTOR = "npx meridian doctor queries every origin.";
 const SLOW = "Find out why it is slow. If it can take more requests at once, raise maxConcurrent.";
 const STATUS = "npx meridian status shows the regions.";
 const LOG = "Search Meridian's log for the response's Meridian-Request-Id.";
@@ -19,7 +19,7 @@ const MORE_SHARDS = "If it lasts, add shards with npx meridian region shards.";
 const DEPLOYING = "It ends when the deployment has reached every region.";
 const SIGN = "Sign the URL with npx meridian sign.";
 const CLIENT = "Correct the client.";
-const RANGES = "Check that the origin answers requests with Range. Its own log may have the reason.";
+const RANGES = "Check that the origin responds to requests with Range. Its own log may have the reason.";
 
 /** The remedy if Cloudflare challenges the requests of Durable Objects. */
 export const EXEMPT_FROM_CHALLENGE =
@@ -66,12 +66,12 @@ export const ORIGIN_ERRORS: ErrorTexts = {
   "origin-queue-full": [503, "the origin is too slow: too many requests wait for it", SLOW],
   "origin-breaker-open": [
     503,
-    "the origin failed repeatedly, so it is asked only every few seconds",
+    "the origin failed repeatedly, so it gets a request only every few seconds",
     `The failures before have the reason: npx meridian tail --status 5xx. ${RUN_THE_DOCTOR}`,
   ],
   "origin-challenged": [
     502,
-    "Cloudflare challenges the shard's request, and the edge may not ask the origin instead",
+    "Cloudflare challenges the shard's request, and the edge may not fetch from the origin instead",
     EXEMPT_FROM_CHALLENGE,
   ],
   "origin-bucket-redirect": [
@@ -145,10 +145,10 @@ export const REQUEST_ERRORS: ErrorTexts = {
   "method-not-here": [405, "TRACE and CONNECT are not forwarded", "Use another method."],
   "url-too-long": [414, "the URL is too long", "Send the data in a POST."],
   "fields-too-large": [431, "the request's headers are too large", "Large cookies are a common reason."],
-  "origin-upload-too-slow": [408, "the upload began too slowly, and the origin was not asked", "Send it again."],
+  "origin-upload-too-slow": [408, "the upload began too slowly, and the origin was not contacted", "Send it again."],
   "origin-upload-broken": [
     408,
-    "the upload broke off at its beginning, and the origin was not asked",
+    "the upload broke off at its beginning, and the origin was not contacted",
     "Send it again.",
   ],
   "origin-upload-below-rate": [
@@ -161,7 +161,11 @@ export const REQUEST_ERRORS: ErrorTexts = {
     "the request has only-if-cached, and nothing usable is cached",
     "Send it without only-if-cached.",
   ],
-  "deployment-check": [409, "the request only asks which deployment answers", "Nothing: npx meridian deploy sends it."],
+  "deployment-check": [
+    409,
+    "the request only checks which deployment responds",
+    "Nothing: npx meridian deploy sends it.",
+  ],
   "not-own-fetch": [
     403,
     "the request has the header of Meridian's own origin requests, without a valid signature",
@@ -254,7 +258,7 @@ export const REGION_ERRORS: ErrorTexts = {
   ],
   "regions-lost": [503, "no region that may serve the route can be reached", STATUS],
   "region-broke-off": [502, "a region closed the request without a response", LOG],
-  "too-late": [504, "the region did not answer in time", `Is the origin slow? ${STATUS}`],
+  "too-late": [504, "the region did not respond in time", `Is the origin slow? ${STATUS}`],
   "lost-on-the-way": [
     502,
     "a region was lost during a request that cannot be repeated, such as a POST",
@@ -262,7 +266,7 @@ export const REGION_ERRORS: ErrorTexts = {
   ],
   "shield-unreachable": [502, "no region that may contact the origin can be reached", STATUS],
   "shield-broke-off": [502, "the shield closed the request without a response", LOG],
-  "shield-timeout": [504, "the shield did not answer in time", `Is the origin slow? ${STATUS}`],
+  "shield-timeout": [504, "the shield did not respond in time", `Is the origin slow? ${STATUS}`],
   "shield-behind": [503, "a purge has not reached the shield yet", `${AGAIN} ${STATUS}`],
   "cut-off": [503, 'the region is cut off from purges, and the route has whenCutOff: "refuse"', STATUS],
   "purge-unknown": [503, "the purge in Meridian-Min-Purge has not reached the region", `Check the id. ${AGAIN}`],
@@ -283,7 +287,7 @@ export const REGION_ERRORS: ErrorTexts = {
   "version-unsettled": [503, "the configuration changed several times during the request", AGAIN],
   "edge-failed": [500, "the edge failed", REPORT],
   "shard-failed": [502, "a shard failed", REPORT],
-  "fill-broken": [502, "the answer to an origin request could not be read", LOG],
+  "fill-broken": [502, "the response to an origin request could not be read", LOG],
 };
 
 /** Stands for all codes that end in the origin's status, such as `segment-origin-500`. */

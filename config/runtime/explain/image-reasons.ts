@@ -11,7 +11,7 @@ export const IMAGE_REASONS = {
     text: "the request comes from another site, so it needs the origin's CORS headers",
     advice: "Set actions.cors.",
   },
-  status: { text: "the origin does not answer an anonymous request with a 200" },
+  status: { text: "the origin does not respond to an anonymous request with a 200" },
   private: {
     text: "the original is not cached for all visitors",
     advice: "Give it a TTL, and send no cookie with it.",

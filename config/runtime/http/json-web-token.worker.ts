@@ -211,11 +211,11 @@ async function fetchKeySet(url: string): Promise<JSONWebKeySet> {
   return within(after, TOKEN_LIMITS.keysTimeoutMillis, async (signal) => {
     // The platform's cache would keep a withdrawn key valid, and hide a new one.
     const response = await fetch(url, { cache: "no-store", signal, headers });
-    if (!response.ok) throw new Error(`the issuer answered ${response.status}`);
+    if (!response.ok) throw new Error(`the issuer responded with ${response.status}`);
     let text = "";
     for await (const piece of (response.body ?? new ReadableStream()).pipeThrough(new TextDecoderStream())) {
       text += piece;
-      if (text.length > TOKEN_LIMITS.keysBytes) throw new Error("the answer is too long for a key set");
+      if (text.length > TOKEN_LIMITS.keysBytes) throw new Error("the response is too long for a key set");
     }
     return JSON.parse(text) as JSONWebKeySet;
   });

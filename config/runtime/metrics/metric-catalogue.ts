@@ -124,7 +124,7 @@ export const METRICS = {
   meridian_requests_total: {
     kind: "counter",
     labels: ["tier", "outcome", "status", "route"],
-    help: "Client requests, each counted once, by the answering tier and the outcome.",
+    help: "Client requests, each counted once, by the serving tier and the outcome.",
   },
   meridian_content_requests_total: {
     kind: "counter",
@@ -140,7 +140,7 @@ export const METRICS = {
   meridian_timed_pages_total: {
     kind: "counter",
     labels: ["source"],
-    help: "Pages that were answered without an error from the cache (stored) or by an origin (fetched).",
+    help: "Pages that were served without an error from the cache (stored) or by an origin (fetched).",
   },
   meridian_page_wait_seconds_total: {
     kind: "counter",
@@ -210,18 +210,18 @@ export const METRICS = {
   meridian_origin_requests_total: {
     kind: "counter",
     labels: ["origin", "status"],
-    help: "Requests answered by an origin.",
+    help: "Requests served by an origin.",
   },
   meridian_origin_failures_total: {
     kind: "counter",
     labels: ["origin", "failure"],
-    help: "Requests to an origin without a usable answer.",
+    help: "Requests to an origin without a usable response.",
     fromZero: true,
   },
   meridian_origin_failovers_total: {
     kind: "counter",
     labels: ["origin"],
-    help: "Requests that another origin of the site answered, because this one failed or its breaker was open.",
+    help: "Requests that another origin of the site served, because this one failed or its breaker was open.",
     fromZero: true,
   },
   meridian_self_checks_total: {
@@ -358,7 +358,7 @@ export const METRICS = {
   meridian_shelf_lookups_total: {
     kind: "counter",
     labels: ["found"],
-    help: "Requests that a shard's memory could not answer, by whether its disk had a usable response.",
+    help: "Requests that a shard's memory could not serve, by whether its disk had a usable response.",
   },
   meridian_shelf_rows_total: {
     kind: "counter",
@@ -390,7 +390,7 @@ export const METRICS = {
   meridian_region_up: {
     kind: "gauge",
     labels: [],
-    help: "1 if the region's hub answered and accepts purges, else 0.",
+    help: "1 if the region's hub responded and accepts purges, else 0.",
     atScrape: true,
   },
   meridian_region_drained: {
@@ -402,7 +402,7 @@ export const METRICS = {
   meridian_meter_up: {
     kind: "gauge",
     labels: [],
-    help: "1 if the region's meter answered, else 0, and its series are missing.",
+    help: "1 if the region's meter responded, else 0, and its series are missing.",
     atScrape: true,
   },
   meridian_hub_log_events: {
@@ -426,7 +426,7 @@ export const METRICS = {
   meridian_purges_unapplied: {
     kind: "gauge",
     labels: [],
-    help: "Purges among the latest hundred that not every region has applied, according to the answering hub.",
+    help: "Purges among the latest hundred that not every region has applied, according to the responding hub.",
     atScrape: true,
   },
   meridian_purge_unapplied_oldest_seconds: {

@@ -21,7 +21,7 @@ export function checkResidency(config: Config, report: Report): void {
     };
     const outside = originGroup(origin, config).filter(isOutside);
     if (outside.length === 0 || isOutside(origin)) continue;
-    const problem = `requests can leave it, because "${outside.join('" and "')}" can answer for "${origin}"`;
+    const problem = `requests can leave it, because "${outside.join('" and "')}" can serve in place of "${origin}"`;
     const remedy = `give this route an origin whose backups and balance stay in ${residency.join(" or ")}`;
     report(`${problem}: ${remedy}`, "routes", index, "residency");
   }

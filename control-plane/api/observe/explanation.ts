@@ -22,7 +22,7 @@ const storedVariantSchema = z.strictObject({
   notWarmed: z.enum(NOT_WARMED).optional().meta({ description: "Why `warmRegions` does not apply to it" }),
   matches: z.boolean().meta({ description: "Whether it is the variant for the request's fields" }),
   selectedBy: z.record(z.string(), z.string()).meta({
-    description: "The request fields that select it, with normalized values; empty if it answers every request",
+    description: "The request fields that select it, with normalized values; empty if it serves every request",
   }),
   status: z.int(),
   bytes: count.optional().meta({ description: "Of the body; absent if unknown" }),
@@ -47,7 +47,7 @@ const liveRegionSchema = z.strictObject({
   region,
   state: z.enum(["alive", "cut-off", "silent", "excluded"]).meta({
     description:
-      "cut-off: it may lack purges; silent: it did not answer in time; excluded: the route's residency excludes it, so it was not asked",
+      "cut-off: it may lack purges; silent: it did not respond in time; excluded: the route's residency excludes it, so it was not queried",
   }),
   drained: z.boolean(),
   shard: z.int().min(0).meta({ description: "The shard that owns the key" }),
@@ -100,13 +100,13 @@ export const explanationSchema = z
       .optional()
       .meta({
         description:
-          "What the edge answers by itself, because of the route's actions. Rate limits and waiting rooms are left out",
+          "The edge's own response, because of the route's actions. Rate limits and waiting rooms are left out",
       }),
     edge: z
       .strictObject({
         copies: z.boolean(),
         because: z.enum(NOT_COPIED_BECAUSE).optional().meta({ description: "Why it keeps no copy" }),
-        leaseSeconds: count.optional().meta({ description: "For how long a copy answers without a shard, at most" }),
+        leaseSeconds: count.optional().meta({ description: "For how long a copy is served without a shard, at most" }),
         text: z.string(),
       })
       .optional()
@@ -127,7 +127,7 @@ export const explanationSchema = z
           .optional()
           .meta({
             description:
-              "Since when the edge that explains asks this region last: it did not answer (lost), or was slow",
+              "Since when the edge that explains tries this region last: it did not respond (lost), or was slow",
           }),
       }),
     ),
@@ -151,11 +151,11 @@ export const explanationSchema = z
         whyPrimary: z
           .string()
           .optional()
-          .meta({ description: "As `meridian-primary` in Cache-Status; absent if a replica is asked" }),
+          .meta({ description: "As `meridian-primary` in Cache-Status; absent if a replica is used" }),
         text: z.string(),
       })
       .optional()
-      .meta({ description: "With replicas: why `origin` is asked. Only `live=true` shows recent purges and changes" }),
+      .meta({ description: "With replicas: why `origin` is used. Only `live=true` shows recent purges and changes" }),
     image: z
       .strictObject({
         width: z.int().optional(),
@@ -188,7 +188,7 @@ export const explanationSchema = z
       .meta({
         description: "The handlers of meridian.worker.ts, which an explanation does not run; absent without any",
       }),
-    otherOrigins: z.array(namedOrigin).optional().meta({ description: "Asked in this order if `origin` fails" }),
+    otherOrigins: z.array(namedOrigin).optional().meta({ description: "Tried in this order if `origin` fails" }),
     varyWithheld: z.array(z.string()).optional().meta({
       description: "Request fields in the origin's `Vary` that shared fills do not forward to it",
     }),

@@ -14,8 +14,10 @@ const pathSchema = z.strictObject({
         region,
         shields: z
           .array(region)
-          .meta({ description: "Asked in this order. If none answers, the region asks `servers`" }),
-        servers: z.array(z.string()).meta({ description: "The origins that this region asks while they are healthy" }),
+          .meta({ description: "Tried in this order. If none responds, the region fetches from `servers`" }),
+        servers: z
+          .array(z.string())
+          .meta({ description: "The origins that this region fetches from while they are healthy" }),
       }),
     )
     .meta({ description: "The regions that may serve these routes" }),

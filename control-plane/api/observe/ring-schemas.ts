@@ -26,7 +26,10 @@ export const explainedShardSchema = z
     region: z.enum(REGION_IDS),
     index: z.int(),
     ring: z.string(),
-    earlierIndex: z.int().optional().meta({ description: "After a change: the shard that it asks for what it lacks" }),
+    earlierIndex: z
+      .int()
+      .optional()
+      .meta({ description: "After a change: the shard from which it fetches what it lacks" }),
   })
   .meta({
     description: "Owner of the key in the first region; absent if the edge sends the request straight to the origin",

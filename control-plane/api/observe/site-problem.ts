@@ -107,7 +107,7 @@ function withoutOneClient(rows: readonly Row[]): readonly Row[] {
  * cached.
  */
 const describeResponse = ({ site, path, status, cause }: Row): string =>
-  `${site}${path} answers ${status}${cause === "no-route" ? `: ${explainCause(cause).text}` : ""}.`;
+  `${site}${path} responds with ${status}${cause === "no-route" ? `: ${explainCause(cause).text}` : ""}.`;
 
 /**
  * Returns a host's failing URLs, except those of scanners. If the host has pages, refusals such as 401 count only for

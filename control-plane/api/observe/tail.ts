@@ -54,9 +54,9 @@ export const tailQuerySchema = z.object({
   after: z
     .string()
     .max(2_048)
-    .refine((text) => readPositions(text) !== undefined, "not the end of an earlier answer")
+    .refine((text) => readPositions(text) !== undefined, "not the end of an earlier response")
     .optional()
-    .meta({ description: "`after` of an earlier answer's last line, to continue there" }),
+    .meta({ description: "`after` of an earlier response's last line, to continue there" }),
 });
 
 interface TailWish {

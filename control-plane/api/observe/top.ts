@@ -82,7 +82,7 @@ export const topsSchema = z
       .meta({
         description: "Where visitors have written or were turned away, so that a TTL may be unsafe. Absent if nowhere",
       }),
-    missing: z.array(z.enum(REGION_IDS)).meta({ description: "Regions that did not answer" }),
+    missing: z.array(z.enum(REGION_IDS)).meta({ description: "Regions that did not respond" }),
   })
   .meta({
     id: "Tops",

@@ -17,7 +17,7 @@ const tracedSchema = z.strictObject({
   at: z.iso.datetime(),
   status: z.int(),
   outcome: z.string().meta({ description: "As in the metrics: hit, miss and so on" }),
-  cause: z.string().optional().meta({ description: "Why its store did not answer, in words" }),
+  cause: z.string().optional().meta({ description: "Why its store did not respond, in words" }),
   advice: z.string().optional(),
   cacheStatus: z.array(z.string()).meta({ description: "Members of Cache-Status, the origin's side first" }),
   timingsMillis: z.record(z.string(), z.number()).meta({ description: "The time that each tier took itself" }),
@@ -30,7 +30,7 @@ export const tracedRequestSchema = z
     method: z.string(),
     url: z.string(),
     route: z.string(),
-    responses: z.array(tracedSchema).min(1).meta({ description: "The tier that answered the client comes first" }),
+    responses: z.array(tracedSchema).min(1).meta({ description: "The tier that served the client comes first" }),
     advice: adviceListSchema,
   })
   .meta({ id: "TracedRequest", example: EXAMPLES.tracedRequest });

@@ -33,8 +33,8 @@ const figures = {
   requests: count,
   hits: count,
   excluded: excludedSchema,
-  errors: count.meta({ description: "Requests answered with 5xx, without visitors who wait in a waiting room" }),
-  clientErrors: count.optional().meta({ description: "Requests answered with 4xx, by an origin or by Meridian" }),
+  errors: count.meta({ description: "Requests that got a 5xx, without visitors who wait in a waiting room" }),
+  clientErrors: count.optional().meta({ description: "Requests that got a 4xx, by an origin or by Meridian" }),
   pages: hitCountsSchema,
   files: hitCountsSchema,
   originRequests: count.meta({ description: "Requests to origins, also those that got no response" }),
@@ -90,9 +90,9 @@ export const trafficSchema = z
     }),
     limited: z.strictObject({ at }).optional().meta({
       description:
-        "Present for a limited token, with the time of the answer. `total` is then the sum of `urls`, in which every miss counts as an origin request. There are no series, marks or countries",
+        "Present for a limited token, with the time of the response. `total` is then the sum of `urls`, in which every miss counts as an origin request. There are no series, marks or countries",
     }),
-    since: at.meta({ description: "When the first span with traffic began, or else the time that was asked for" }),
+    since: at.meta({ description: "When the first span with traffic began, or else the time that was requested" }),
     total: z.strictObject({ ...figures, endedAt: endedAtSchema }),
     spanSeconds: z.number().meta({ description: "60 if all traffic is in the last hour, and otherwise 900" }),
     series: z.array(z.strictObject({ at, ...figures })).meta({
@@ -109,7 +109,7 @@ export const trafficSchema = z
     fault: z.strictObject({ title: z.string(), detail: z.string() }).optional().meta({
       description: "Present if a host's first page fails, or most of its visitors' requests in the last minutes",
     }),
-    missing: z.array(z.enum(REGION_IDS)).meta({ description: "Regions that did not answer" }),
+    missing: z.array(z.enum(REGION_IDS)).meta({ description: "Regions that did not respond" }),
   })
   .meta({ id: "Traffic", example: EXAMPLES.traffic });
 

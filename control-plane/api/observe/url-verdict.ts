@@ -57,7 +57,7 @@ function verdictForClient(explanation: ApiExplanation, formatSeconds: (seconds: 
   const { edgeAnswer: edgeResponse, regions, cause, mode, route, method, key, live, recentCause } = explanation;
   if (edgeResponse !== undefined) {
     const { status, text } = edgeResponse;
-    return { tone: status < 400 ? "good" : "warn", sentence: `Meridian itself answers with ${status}: ${text}` };
+    return { tone: status < 400 ? "good" : "warn", sentence: `Meridian itself responds with ${status}: ${text}` };
   }
   if (regions.length === 0)
     return {
@@ -87,6 +87,6 @@ function verdictForClient(explanation: ApiExplanation, formatSeconds: (seconds: 
     return { ...notCached(recentCause), sentence: "Not cached yet: its recent requests were not GETs." };
   if (isLasting(recentCause)) return notCached(recentCause);
   if (live.some(({ state }) => state === "silent"))
-    return { tone: "warn", sentence: "Not cached in the regions that answer." };
+    return { tone: "warn", sentence: "Not cached in the regions that respond." };
   return { tone: "warn", sentence: "Not cached at the moment. The next requests cache it, if the origin allows that." };
 }

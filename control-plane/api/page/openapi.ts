@@ -111,7 +111,7 @@ function operation(route: ApiRoute, components: Components): object {
   const { access, summary, description, query, parameters, body, line, responses } = route;
   const isPublic = access === "public";
   const token = isPublic ? "No token." : `Requires a token with the scope ${access.join(" or ")}.`;
-  const lines = line === undefined ? "" : ` Each line of the answer is a ${nameOf(components.of(line, "output"))}.`;
+  const lines = line === undefined ? "" : ` Each line of the response is a ${nameOf(components.of(line, "output"))}.`;
   const allResponses: Readonly<Record<string, RouteResponse>> = { ...problemResponses(route), ...responses };
   return {
     // Generated clients name their methods after `operationId`, so the names in `ROUTES` are public.

@@ -28,7 +28,7 @@ export const prefetchBodySchema = z
       example: "https://shop.example/sitemap.xml",
     }),
     skip: z.int().min(0).optional().meta({
-      description: "Locations at the start of `sitemap` to pass over, as an earlier answer's `unread` gives them",
+      description: "Locations at the start of `sitemap` to pass over, as an earlier response's `unread` gives them",
     }),
     regions: z.array(z.enum(REGION_IDS)).min(1).max(REGION_IDS.length).optional().meta({
       description: "All of the deployment's regions by default; with `from`, the one that serves a client from there",

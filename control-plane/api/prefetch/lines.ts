@@ -100,11 +100,11 @@ export const prefetchResultSchema = z
     regions: count.meta({ description: "Regions in which each was requested" }),
     warm: count.meta({ description: "Stored now, including those that were already" }),
     alreadyWarm: count,
-    unstored: count.meta({ description: "Answered, but the origin or the route forbids storing" }),
+    unstored: count.meta({ description: "Fetched, but the origin or the route forbids storing" }),
     passedOver: count.meta({
       description: "Not requested: the route stores nothing, or is restricted to other regions. Of a refill: `skipped`",
     }),
-    failed: count.meta({ description: "No answer, or a status of 400 or more" }),
+    failed: count.meta({ description: "No response, or a status of 400 or more" }),
     bytes: count,
     omitted: count.meta({ description: "URLs and sitemaps beyond the limit of one prefetch" }),
     failures: z.array(z.strictObject({ url: z.string(), region: z.string().optional(), detail: z.string() })),

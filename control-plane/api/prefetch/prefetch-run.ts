@@ -96,7 +96,7 @@ export class PrefetchRun {
         if (line.outcome === "hit" || line.outcome === "revalidated") result.alreadyWarm += 1;
         if (line.status >= 400) {
           const { url, region, status } = line;
-          result.failures.push({ url, region, detail: `${region} answered with status ${status}` });
+          result.failures.push({ url, region, detail: `${region} responded with status ${status}` });
         } else if (line.detail !== undefined) {
           result.failures.push({ url: line.url, region: line.region, detail: line.detail });
         }

@@ -105,7 +105,7 @@ async function stateResponse(
     ),
     ports.ownRegion,
   );
-  if (state === undefined) return problemResponse(problem("hub-unreachable", "no hub answers"));
+  if (state === undefined) return problemResponse(problem("hub-unreachable", "no hub responds"));
   const fixed = ports.fixedSettings ?? (await fixedSettings(ports.config, sha256));
   const reporters = results.filter((one) => one.kind === "response" && one.body.settled === state.version);
   const reporter = reporters.find(({ region }) => region === ports.ownRegion) ?? reporters[0];

@@ -72,7 +72,7 @@ Examples:
 
 Requests are sent at a fixed rate. One in ${UNCACHED_EVERY} is for an uncached URL.
 Every fault is reverted, even after Ctrl-C.
-Exit codes: 0 every request was answered without an error, 1 failed, 2 bad usage, 3 some requests failed, or
+Exit codes: 0 every request was served without an error, 1 failed, 2 bad usage, 3 some requests failed, or
 Ctrl-C ended it early.`,
     )
     .action((faults: readonly string[], options: ChaosCommandOptions, command: Command) =>
@@ -185,7 +185,7 @@ const TITLES: Readonly<Record<Received, string>> = {
   stale: "stale",
   origin: "from origin",
   error: "error",
-  nothing: "no answer",
+  nothing: "no response",
 };
 
 /** The line for one second: `12 s  kill:weur   28 from cache, 2 from origin, slowest 84 ms (London)`. */
@@ -198,7 +198,7 @@ function secondText(elapsed: Millis, fault: string, samples: readonly ChaosSampl
   );
   if (slowest !== undefined) parts.push(`slowest ${formatDuration(slowest.took)} (${slowest.place})`);
   const time = `${Math.round(elapsed / 1000)} s`.padStart(6);
-  return `${time}  ${fault}  ${parts.length === 0 ? "no answers" : parts.join(", ")}`;
+  return `${time}  ${fault}  ${parts.length === 0 ? "no responses" : parts.join(", ")}`;
 }
 
 const COLUMNS: readonly Column[] = [

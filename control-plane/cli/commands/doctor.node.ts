@@ -54,7 +54,7 @@ interface DoctorOptions extends CommonOptions {
 
 const NO_CDN: SiteInfo = {
   kind: "not-compared",
-  reason: "no running CDN has answered",
+  reason: "no running CDN has responded",
   advice:
     "To compare the site with and without Meridian, run this again while npx meridian up runs, or with --api and a token",
 };

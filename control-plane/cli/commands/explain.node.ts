@@ -62,7 +62,7 @@ Examples:
   npx meridian explain 5f0c8a2be1d94c7fa3b6e2d81c0947aa
       Trace a request by its Meridian-Request-Id.
 
-Exit codes: 0 done, 1 failed, 2 bad usage, 3 a region did not answer --live.`,
+Exit codes: 0 done, 1 failed, 2 bad usage, 3 a region did not respond --live.`,
     )
     .action((url: string, _options: unknown, command: Command) => explain(url, command, terminal));
 }
@@ -103,7 +103,7 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   const isIgnored = options.live && result.value.live === undefined;
   if (isIgnored) terminal.err(`--live was ignored. ${OLDER_RELEASE}`);
   const silent = (result.value.live ?? []).filter(({ state }) => state === "silent").map(({ region }) => region);
-  if (silent.length > 0) terminal.err(`Without ${silent.join(", ")}, which did not answer.`);
+  if (silent.length > 0) terminal.err(`Without ${silent.join(", ")}, which did not respond.`);
   const now = Date.now();
   terminal.out(options.json ? JSON.stringify(result.value) : explanationText(result.value, options, now, terminal));
   const links = regions?.kind === "response" ? findingLines(regions.value, now, terminal) : [];

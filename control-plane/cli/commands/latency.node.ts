@@ -93,7 +93,7 @@ Probes count as traffic, and "cold" ones may leave cache entries behind.
 The local run emulates each probe's place. A deployment routes by IP address, so without --probes all come from this machine.
 
 Exit codes: 0 done, 1 failed, 2 bad usage, 3 some probes failed or the history cannot be written, 4 slower than
---fail-if allows, 5 nothing answers, 6 TLS fails, 7 the certificate is not valid, 8 the address only redirects.
+--fail-if allows, 5 nothing responds, 6 TLS fails, 7 the certificate is not valid, 8 the address only redirects.
 With --every, it is the last non-zero exit code.`,
     )
     .action((_options: unknown, command: Command) => measureLatency(command, terminal));

@@ -36,7 +36,7 @@ export function addShards(region: Command, terminal: Terminal): void {
   )
     .addHelpText(
       "after",
-      "\nResharding moves as few keys as possible. On a miss, the new owner of a key asks its previous owner,\n" +
+      "\nResharding moves as few keys as possible. On a miss, the new owner of a key fetches from its previous owner,\n" +
         "for an hour after the change. Purges stay in effect. The shard count holds until the next change, or until a deploy changes\n" +
         `\`shards\` of this region in ${CONFIG_NAME}.\n\n` +
         "Examples:\n  npx meridian region shards weur\n      Show each shard's share of the keys, and any pending change.\n" +

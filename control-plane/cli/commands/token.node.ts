@@ -184,7 +184,7 @@ async function revoke(name: string, command: Command, terminal: Terminal): Promi
   await client.close();
   if (result.kind === "failed") return fail(result.failure, options, terminal);
   const { refusedEverywhereBy, missing, created } = result.value;
-  const where = missing.length === 0 ? "" : ` No answer from ${missing.join(", ")}.`;
+  const where = missing.length === 0 ? "" : ` No response from ${missing.join(", ")}.`;
   const text = `Revoked ${name}. No region accepts it after ${refusedEverywhereBy}.${where}`;
   terminal.out(options.json ? JSON.stringify({ ...result.value, revoked: name }) : text);
   if (created.length > 0)

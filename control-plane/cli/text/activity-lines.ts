@@ -26,7 +26,7 @@ function outcomeOf({ cacheStatus, code, status }: Extract<Activity, { kind: "req
   if (/\bmeridian-shield;hit\b/.test(cacheStatus ?? "")) return "miss (shield hit)";
   const [, forwarded] = /;fwd=([\w-]+)/.exec(member) ?? [];
   const [, detail] = /;detail="?([\w-]+)/.exec(member) ?? [];
-  if (forwarded === undefined) return detail ?? code ?? "answered by Meridian";
+  if (forwarded === undefined) return detail ?? code ?? "served by Meridian";
   if (detail === "status") return status >= 500 ? "miss (origin error)" : `miss (status ${status})`;
   const isFirst = forwarded === "uri-miss" && (detail ?? "scout") === "scout";
   return `miss (${isFirst ? "first visit" : (detail ?? forwarded)})`;

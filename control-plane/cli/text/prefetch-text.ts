@@ -16,7 +16,7 @@ export function resultLines(result: PrefetchResult): string[] {
   const { urls, regions, warm, alreadyWarm, unstored, passedOver, failed, omitted } = result;
   const read = formatBytes(bytes(result.bytes));
   const lines = [`${warm} warm (${alreadyWarm} already were), ${read} read; ${extentOf(urls, regions)}.`];
-  if (unstored > 0) lines.push(`${unstored} answered but not stored: the origin or the route forbids it.`);
+  if (unstored > 0) lines.push(`${unstored} fetched but not stored: the origin or the route forbids it.`);
   const why = result.skipped
     ? "gone, moved or no longer shared. Later refills leave these out"
     : "the route stores nothing, or is restricted to other regions";

@@ -30,7 +30,7 @@ export function describeTargetError(url: URL, failure: ProbeFailure): TargetErro
       return { code: "redirects", exit: EXIT.redirects, detail };
     }
     const ofZone = status === 403 && !isLoopback(url.hostname) ? mayBeChallenged(url) : "";
-    const detail = `${url} answers with status ${status}, so there is nothing to measure.${STATUS_ADVICE.get(status) ?? ""}${ofZone}`;
+    const detail = `${url} responds with status ${status}, so there is nothing to measure.${STATUS_ADVICE.get(status) ?? ""}${ofZone}`;
     return { code: "status", exit: EXIT.failed, detail };
   }
   const reason = error === undefined ? failure.reason : error.clause;
@@ -52,7 +52,7 @@ export function describeTargetError(url: URL, failure: ProbeFailure): TargetErro
         code: "unreachable",
         exit: EXIT.unreachable,
         detail:
-          `Nothing answers at ${url.origin}: ${reason}. ` +
+          `Nothing responds at ${url.origin}: ${reason}. ` +
           (isLoopback(url.hostname)
             ? "Is Meridian running? Give its address with --url URL, or start it with: npx meridian up"
             : "Check the address, and this machine's network."),

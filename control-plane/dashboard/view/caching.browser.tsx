@@ -38,7 +38,7 @@ export function cachingView({ responses: { top } }: PageState): readonly (JSX.El
   const { advice = [], withheldAdvice: withheld = [], refusedPurges = [], routes, outdated, missing } = top.value;
   const urgent = advice.filter(({ preventsWrongPages }) => preventsWrongPages);
   const tried = advice.filter(({ preventsWrongPages }) => !preventsWrongPages);
-  const without = missing.length > 0 ? `, without ${missing.join(", ")}, which did not answer` : "";
+  const without = missing.length > 0 ? `, without ${missing.join(", ")}, which did not respond` : "";
   return [
     urgent.length > 0 && panel("wrong-pages", WRONG_PAGES, adviceList(urgent)),
     hostsPanel(top.value),

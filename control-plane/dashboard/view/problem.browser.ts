@@ -6,7 +6,7 @@ export function explain(problem: PageProblem): string {
   const said = problem.detail ?? `${problem.title}.`;
   switch (problem.status) {
     case 0:
-      return "No answer. Check that it is running and that the network works.";
+      return "No response. Check that it is running and that the network works.";
     case 403:
       return `${said} Sign in with a token that has this scope.`;
     case 429:

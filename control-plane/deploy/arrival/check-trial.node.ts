@@ -18,7 +18,7 @@ export async function checkTrialHosts(
 ): Promise<string[]> {
   const [{ fetchHost, now, pause }, visit] = [arrivalPorts(undefined, mayBeErrorPage), hostVisitor()];
   if (fetchHost === undefined || visit === undefined)
-    return ["Cloudflare's API is on this machine, so no host was asked."];
+    return ["Cloudflare's API is on this machine, so no host was checked."];
   const [site, control] = [`https://${hosts.site}`, `https://${hosts.control}`];
   output.err("Checking the trial. Cloudflare may need five minutes to spread a new Worker.");
   const trial = { site, control, version, originOf: (page: string) => originOf(config, page) };

@@ -59,7 +59,7 @@ export async function reportHit(start: string, ports: HitPorts): Promise<string[
     return [`${url.href} asks for its password. To see a hit, run this three times:  curl -si -u team ${url.href}`];
   const limit = limitOfResponse(page);
   if (limit !== undefined) return [`${url.href} gave no hit: ${explainLimit(limit)}.`];
-  if (page.status !== 200) return [`${url.href} gave no hit: it answers with ${page.status}.`];
+  if (page.status !== 200) return [`${url.href} gave no hit: it responds with ${page.status}.`];
   if (isHit(page)) return [describeHit(url, page)];
   const cause = missCauseOf(page) ?? "new";
   const { text, advice } = explainCause(cause);

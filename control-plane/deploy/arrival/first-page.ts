@@ -56,7 +56,7 @@ export const statusOf = (page: FirstPage | undefined): number | undefined =>
 /** The error message for a first page whose status has become an error. */
 function describeChange(before: number, now: number): string {
   const advice = now < 500 ? ": check the origin's url and host, and that no firewall refuses Workers" : "";
-  return `its first page answered with ${before} before, and with ${now} through this deployment${advice}`;
+  return `its first page responded with ${before} before, and with ${now} through this deployment${advice}`;
 }
 
 /** The errors of `Proxy-Status` that mean that Meridian did not get through to its origin (RFC 9209 section 2.3). */
@@ -65,7 +65,7 @@ const NO_ORIGIN =
 
 /** Why a page fails the deployment, if it does. */
 export function whyBroken({ response, isLoop }: FirstPage, earlier: FirstPage | undefined): string | undefined {
-  if ("error" in response) return `Meridian answers, but not for its first page: ${response.error.clause}`;
+  if ("error" in response) return `Meridian responds, but not for its first page: ${response.error.clause}`;
   const { status, headers } = response;
   const limit = limitOfResponse(response);
   const before = statusOf(earlier);
@@ -92,5 +92,5 @@ export function whyDoubtful(page: FirstPage, earlier: FirstPage | undefined): st
   if (status < 400) return undefined;
   if ("headers" in page.response && page.response.headers["meridian-error"] === "password-needed")
     return "its first page asks for the password, as configured: open it in a browser";
-  return `its first page answers with ${status}${status === statusOf(earlier) ? ", as before" : ""}`;
+  return `its first page responds with ${status}${status === statusOf(earlier) ? ", as before" : ""}`;
 }

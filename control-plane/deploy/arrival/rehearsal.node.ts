@@ -99,9 +99,9 @@ async function request(client: ApiClient, url: string, region: RegionId): Promis
 
 /** What a prefetch's status and outcome say about the origin. */
 export function resultOf(status: number, outcome: string): Rehearsed {
-  if (status === 502 || status === 504) return { kind: "no-origin", cause: `it answers with ${status}` };
+  if (status === 502 || status === 504) return { kind: "no-origin", cause: `it responds with ${status}` };
   // An error of Meridian's own says nothing about the origin: a new region may still be cut off.
   return outcome === "error"
-    ? { kind: "skipped", cause: `Meridian answers with ${status}` }
+    ? { kind: "skipped", cause: `Meridian responds with ${status}` }
     : { kind: "responded", status };
 }

@@ -171,10 +171,10 @@ function findingIn(url: string, response: HostResponse, match?: DeploymentMatch)
   if (limit !== undefined)
     return isDaily(limit) ? broken(explainLimit(limit)) : pending(explainLimit(limit), LOG_ADVICE);
   if (isChallenge((name) => response.headers[name]))
-    return broken(`Cloudflare answers with a challenge, which only a browser passes. ${WORKERS_DEV_CHALLENGE_ADVICE}`);
+    return broken(`Cloudflare responds with a challenge, which only a browser passes. ${WORKERS_DEV_CHALLENGE_ADVICE}`);
   if (isAccessLogin(response.headers.location)) return broken("Cloudflare Access asks for a login");
-  if (match === "regions-silent") return pending("the Worker runs, but its Durable Objects do not answer");
-  if (match !== undefined || isFromMeridian(response)) return pending("another version of the Worker still answers");
+  if (match === "regions-silent") return pending("the Worker runs, but its Durable Objects do not respond");
+  if (match !== undefined || isFromMeridian(response)) return pending("another version of the Worker still responds");
   const cause = `Cloudflare responds with ${response.status} instead of the Worker`;
   const number = errorNumberOf(response);
   if (number === undefined) return pending(cause);

@@ -196,7 +196,7 @@ function checkOriginsElsewhere(settings: PlatformSettings, config: Config, ingre
     const other = settings.others?.find((one) => publicRoutes(one).some((route) => coversHost(route, sent)));
     const isServer = originKind(name, settings) === "server";
     if (!isServer || other === undefined || sites.some((site) => mayShareZone(site, sent))) return [];
-    const detail = `${sent} is a host of ${nameOf(other)}, which would answer instead of the server: give ${settings.environment} a host in the same zone`;
+    const detail = `${sent} is a host of ${nameOf(other)}, which would respond instead of the server: give ${settings.environment} a host in the same zone`;
     return [sent === server ? warning(`origins.${name}.url`, detail) : error(`origins.${name}.host`, detail)];
   });
 }

@@ -24,7 +24,7 @@ const CACHE_FLAGS = [
     flag: "request_cf_overrides_cache_rules",
     since: "2025-04-02",
     severity: "warning",
-    without: "the zone's Cache Rules may answer origin fetches with responses that no purge reaches",
+    without: "the zone's Cache Rules may serve origin fetches with responses that no purge reaches",
   },
 ] as const;
 
@@ -73,7 +73,7 @@ export function checkPlatform(settings: PlatformSettings, config: Config): Findi
   if (settings.assets !== undefined && !runsWorkerFirst(settings.assets.run_worker_first)) {
     const line = fileOf(settings).endsWith(".toml") ? "run_worker_first = true" : '"run_worker_first": true';
     findings.push({
-      ...error(`${file}: assets`, "would answer before the cache, the access rules and the dashboard, on all hosts"),
+      ...error(`${file}: assets`, "would respond before the cache, the access rules and the dashboard, on all hosts"),
       remedy: {
         advice: "Let your code serve the files through their binding, and write this in assets",
         lines: [line],
@@ -85,7 +85,7 @@ export function checkPlatform(settings: PlatformSettings, config: Config): Findi
   if (ownCache ?? settings.cache?.enabled) {
     refuse(
       `${file}: ${ownCache ? "exports.default." : ""}cache.enabled`,
-      "lets the platform answer for Meridian, with responses that no purge reaches: remove it",
+      "lets the platform respond for Meridian, with responses that no purge reaches: remove it",
     );
   }
   if (settings.compatibility_flags?.includes("global_fetch_strictly_public")) {

@@ -179,7 +179,7 @@ async function rehearse(
   const [region] = regionsOf(config);
   if (url === undefined || region === undefined) return {};
   if (rehearsal === undefined) return { skipped: whyNoApi(settings, config) };
-  if (settings.hasOwnWorker) return { skipped: "your own code may answer without the origin" };
+  if (settings.hasOwnWorker) return { skipped: "your own code may respond without the origin" };
   const before = statusOf(expected.before?.get(url));
   // Does not compare statuses if the zone or the configuration may redirect visitors away from the origin's page. The
   // later host check still does.
@@ -195,7 +195,7 @@ async function rehearse(
     return { error: `${name}: Meridian does not reach the origin, or the origin fails (${result.cause}).` };
   const isWorse = result?.kind === "responded" && result.status >= 400 && isComparable;
   if (!isWorse) return {};
-  const change = `its first page answers with ${before}, but the origin gives Meridian ${result.status}`;
+  const change = `its first page responds with ${before}, but the origin gives Meridian ${result.status}`;
   return { warning: `${name}: ${change}. A rule of the zone may explain that, so the check decides.` };
 }
 

@@ -52,7 +52,7 @@ const ofActions = (config: Config): string[] =>
  */
 function ofHosts(routes: readonly Route[]): string[] {
   const limited = routes.filter(({ match }) => match.hosts !== undefined);
-  if (limited.length === routes.length) return ["every route has match.hosts, so none would answer on a trial's host"];
+  if (limited.length === routes.length) return ["every route has match.hosts, so none would respond on a trial's host"];
   return limited.map(
     ({ name, match }) => `route ${name} has rules only for ${match.hosts?.join(", ")}, and a trial has another host`,
   );

@@ -92,7 +92,7 @@ function adviceFor(observed: ObservedUrl, aspect: Aspect): string {
 function settingFor(observed: ObservedUrl, aspect: Aspect): string {
   const setting = settingForPart(observed, aspect);
   if (!observed.plan.route.sameForAll) return setting;
-  return `Remove sameForAll ${onRoute(observed)}, unless the origin answers everybody alike. ${setting}`;
+  return `Remove sameForAll ${onRoute(observed)}, unless the origin serves everybody alike. ${setting}`;
 }
 
 function settingForPart(observed: ObservedUrl, aspect: Aspect): string {

@@ -33,12 +33,13 @@ export function checkLogin(info: LoginInfo): CheckResult[] {
   if (info.kind === "not-compared") return [notCompared(info.reason, info.advice)];
   const findings = info.urls.flatMap((observed) => {
     const path = pathAndQuery(observed.url);
-    if (!isComparable(observed)) return notCompared(`${path} was not answered, or met a rate limit`, "Run this again");
+    if (!isComparable(observed)) return notCompared(`${path} got no response, or met a rate limit`, "Run this again");
     return problemsOf(observed, info.names).map((finding) => ({ ...finding, detail: `${path}: ${finding.detail}` }));
   });
   if (findings.length > 0) return findings;
   const personal = info.urls.filter(isPersonal).map(({ url }) => pathAndQuery(url));
-  if (personal.length === 0) return [notCompared("the origin answers alike with and without the cookie", ANOTHER_PAGE)];
+  if (personal.length === 0)
+    return [notCompared("the origin responds alike with and without the cookie", ANOTHER_PAGE)];
   return [ok(CHECK, `${personal.join(", ")}: the logged-in user and a guest each get their own response`)];
 }
 
@@ -94,7 +95,7 @@ function loginAdvice(observed: ObservedUrl, names: readonly string[]): string {
   const { ignoreCookies = [], storePersonal, sameForAll } = observed.plan.route;
   const ignored = ignoreCookies.filter((pattern) => names.some(anyOf([pattern])));
   const cookie = names.length === 1 ? names[0] : "the login's cookie";
-  if (sameForAll) return `Remove sameForAll ${onRoute(observed)}: the origin answers a logged-in user differently`;
+  if (sameForAll) return `Remove sameForAll ${onRoute(observed)}: the origin serves a logged-in user differently`;
   if (ignored.length > 0)
     return `Take ${ignored.join(", ")} out of ignoreCookies ${onRoute(observed)}: a login must not be listed there`;
   if (storePersonal === "explicit") return `Remove storePersonal ${onRoute(observed)}`;

@@ -76,7 +76,7 @@ const staleSeconds = (decision: StoreDecision): number =>
     : 0;
 
 const failure = (when: string, reason: string, advice: string): CheckResult =>
-  warning(CHECK, `in an outage, the cache stops answering ${when}, because ${reason}`, advice);
+  warning(CHECK, `in an outage, the cache stops serving ${when}, because ${reason}`, advice);
 
 function whyForbidden({ mustRevalidate, proxyRevalidate }: Directives): string {
   if (mustRevalidate) return "the origin sends must-revalidate";

@@ -144,7 +144,7 @@ async function loginInfo(
   const [first] = ofGuests;
   const refusal =
     first.through[0].length === 0 || isServedElsewhere(first)
-      ? { reason: "Meridian did not answer the guests", advice: "Correct that first" }
+      ? { reason: "Meridian did not respond to the guests", advice: "Correct that first" }
       : whyNoCookie(first.url, first.plan, isKnown);
   if (refusal !== undefined) return { kind: "not-compared", ...refusal };
   const plan: WalkPorts["plan"] = async (url) => {
@@ -251,7 +251,7 @@ async function planOf(
   if (edgeResponse !== undefined && password === undefined) {
     const isByCountry = result.value.byCountry?.includes("access") && ACCESS_REFUSALS.includes(edgeResponse.reason);
     return notDirect(
-      `the route ${route.name} answers by itself (${edgeResponse.reason})`,
+      `the route ${route.name} responds by itself (${edgeResponse.reason})`,
       isByCountry ? ACCESS_ADVICE : forPassword,
     );
   }

@@ -206,7 +206,7 @@ class GlobalpingClient {
     const problem = readShape(measurementProblem, json);
     const reason = problem.success
       ? reasonOf(problem.data)
-      : `an answer that is not understood (${response.statusCode})`;
+      : `a response that is not understood (${response.statusCode})`;
     throw new GlobalpingRefusal(
       `Globalping refuses to measure: ${reason}${this.#advice(response.statusCode, response.headers)}`,
     );

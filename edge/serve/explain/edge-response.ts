@@ -26,7 +26,7 @@ export function edgeResponse(before: Before): Explanation["edgeAnswer"] {
     }
     case "responded": {
       const { what: reason, status, headers } = before;
-      const text = reason === "redirect" ? `Redirects to ${headers.get("location")}` : "Answers the preflight.";
+      const text = reason === "redirect" ? `Redirects to ${headers.get("location")}` : "Responds to the preflight.";
       return { status, reason, text };
     }
   }

@@ -30,7 +30,7 @@ export function edgeTier(admitted: Pick<Admitted, "handling" | "route">, report?
   const isHit = report.lookup === "fresh" && report.wholeBy === undefined;
   const text = isHit
     ? `Keeps a copy of the next response. An edge that has one already ${use}`
-    : "Asks the region, and keeps a copy once the response is a fresh hit there.";
+    : "Fetches from the region, and keeps a copy once the response is a fresh hit there.";
   return { copies: true, leaseSeconds, text };
 }
 

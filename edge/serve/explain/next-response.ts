@@ -28,7 +28,7 @@ export interface Beyond {
 export function nextResponse(region: RegionId, report: InspectedRegion, beyond: Beyond): LiveRegion["next"] {
   const { edgeAnswer } = beyond;
   if (edgeAnswer !== undefined) {
-    return { outcome: "edge", text: `Nothing: the edge answers with ${edgeAnswer.status} (${edgeAnswer.reason}).` };
+    return { outcome: "edge", text: `Nothing: the edge responds with ${edgeAnswer.status} (${edgeAnswer.reason}).` };
   }
   if (report === "excluded")
     return { outcome: "elsewhere", text: "Nothing: the route's residency excludes the region." };
@@ -36,7 +36,7 @@ export function nextResponse(region: RegionId, report: InspectedRegion, beyond: 
   if (report === "silent") {
     return {
       outcome: "elsewhere",
-      text: "Nothing: the region does not answer, so the next region serves its clients.",
+      text: "Nothing: the region does not respond, so the next region serves its clients.",
     };
   }
   if (report.trust === "refuse") {

@@ -72,6 +72,6 @@ export async function chooseServers(
   const again = shard ? ", or a response with a tag that was just purged" : ", or a cacheable response";
   const text = whyPrimary
     ? `the primary, because ${BECAUSE[whyPrimary]}`
-    : `the nearest replica; ${primary} is asked again after any error but 429${admitted.route.mode === "cache" ? again : ""}`;
+    : `the nearest replica; ${primary} is tried again after any error but 429${admitted.route.mode === "cache" ? again : ""}`;
   return { names, choice: { primary, whyPrimary, text } };
 }

@@ -11,10 +11,10 @@ afterEach(() => {
 
 test("a line is one JSON object with the request's id and the error's text and stack", () => {
   const error = new TypeError("x\nis not a function");
-  const line = logLine("a shard failed to answer", { requestId: "a1", shard: "shard:weur:0", thrown: error });
+  const line = logLine("a shard failed to respond", { requestId: "a1", shard: "shard:weur:0", thrown: error });
   expect(line).not.toContain("\n");
   expect(readLogLine(line)).toEqual({
-    message: "a shard failed to answer",
+    message: "a shard failed to respond",
     requestId: "a1",
     shard: "shard:weur:0",
     error: "TypeError: x\nis not a function",

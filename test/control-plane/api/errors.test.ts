@@ -319,7 +319,7 @@ test("an unexpected failure is a plain 500", async () => {
   expect(problem.code).toBe("internal");
   expect(JSON.stringify(problem)).not.toContain("secret inside");
   expect(world.log).toEqual([
-    'the control API failed to answer {"method":"GET","path":"/v1/explain"} Error: secret inside',
+    'the control API failed to respond {"method":"GET","path":"/v1/explain"} Error: secret inside',
   ]);
 });
 

@@ -209,8 +209,8 @@ describe("the purge holds, and the result names what is not warm", () => {
   const everything = { everything: true, keepImmutable: true, refill: 1 };
 
   test.each<[Partial<Warmed> | undefined, string]>([
-    [{ status: 503 }, "weur answered with status 503"],
-    [{ status: 429 }, "weur answered with status 429"],
+    [{ status: 503 }, "weur responded with status 503"],
+    [{ status: 429 }, "weur responded with status 429"],
     [{ stored: false, cause: "settling" }, "not stored"],
     [undefined, "not fetched within the limits of a refill"],
   ])("after the visit %j", async (change, detail) => {

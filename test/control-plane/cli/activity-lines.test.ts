@@ -22,7 +22,7 @@ test.each([
   ["meridian-shard;fwd=uri-miss;fwd-status=200;detail=scout", "miss (first visit)"],
   ["meridian-shard;fwd=stale;fwd-status=304", "miss (stale)"],
   ["meridian-edge;fwd=bypass;fwd-status=200;detail=no-freshness", "miss (no-freshness)"],
-  [undefined, "answered by Meridian"],
+  [undefined, "served by Meridian"],
 ])("a response with %s is shown as %s", (cacheStatus, outcome) => {
   const [{ text }] = new ActivityLines().add(request(cacheStatus));
   expect(text.split(/ {2,}/)).toEqual(["200", "12 ms", outcome, "GET /tea"]);

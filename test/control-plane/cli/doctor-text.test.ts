@@ -10,7 +10,7 @@ const RESULTS = [
   { severity: "ok", check: "clock", detail: "0 of 18 stand still" },
   { severity: "warning", check: "site", detail: "no page is cached", advice: "Add this route" },
   { severity: "ok", check: "memory", detail: "enough" },
-  { severity: "problem", check: "origin", detail: "it does not answer", advice: "Start it" },
+  { severity: "problem", check: "origin", detail: "it does not respond", advice: "Start it" },
 ] as const;
 
 const text = (results: readonly CheckResult[], verbose = false) =>
@@ -18,14 +18,14 @@ const text = (results: readonly CheckResult[], verbose = false) =>
 
 test("problems come first, then warnings, and what is in order takes one line", () => {
   expect(text(RESULTS)).toMatch(
-    /^1 problem, 1 warning\..*does not answer.*Start it.*no page.*Passed: clock, memory\./s,
+    /^1 problem, 1 warning\..*does not respond.*Start it.*no page.*Passed: clock, memory\./s,
   );
   expect(text(RESULTS)).not.toContain("stand still");
   expect(text([RESULTS[0]])).toMatch(/^All checks passed\.\n\nPassed: clock\./);
 });
 
 test("--verbose shows every check's finding, after the problems", () => {
-  expect(text(RESULTS, true)).toMatch(/does not answer.*no page.*stand still.*enough$/s);
+  expect(text(RESULTS, true)).toMatch(/does not respond.*no page.*stand still.*enough$/s);
 });
 
 test("a check that did not run has a row, and is not among those that passed", () => {

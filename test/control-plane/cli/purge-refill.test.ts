@@ -15,7 +15,7 @@ afterEach(() => api.stop());
 const NONE = { urls: 0, regions: 0, warm: 0, alreadyWarm: 0, unstored: 0, passedOver: 0, failed: 0, bytes: 0 };
 const result = (changes: object) => ({ status: 200, body: { ...NONE, omitted: 0, failures: [], ...changes } });
 const gone = { url: "https://h/a", region: "weur", reason: "gone", detail: "it is gone (status 404)" };
-const broken = { url: "https://h/a", detail: "weur answered with status 500" };
+const broken = { url: "https://h/a", detail: "weur responded with status 500" };
 
 async function purge(refilled: ReturnType<Responder>, ...args: string[]) {
   const address = await api.start(() => (api.requests.length === 1 ? { status: 200, body: RECEIPT } : refilled));
@@ -27,8 +27,8 @@ it.each([
   [result({ urls: 1, passedOver: 1, skipped: [gone] }), 0, "Skipped https://h/a: it is gone (status 404)."],
   [result({ uncountedSeconds: 30 }), 0, "may not know requests of the last 30 s before the purge"],
   [result({}), 0, "Nothing was refilled"],
-  [result({ urls: 1, failed: 1, failures: [broken] }), 3, "https://h/a: weur answered with status 500"],
-  [problemReply("hub-unreachable", "no hub answers"), 3, "The purge holds, but the refill is incomplete"],
+  [result({ urls: 1, failed: 1, failures: [broken] }), 3, "https://h/a: weur responded with status 500"],
+  [problemReply("hub-unreachable", "no hub responds"), 3, "The purge holds, but the refill is incomplete"],
 ])("shows the receipt and the refill %#", async (refilled, code, text) => {
   const { out, err, exit } = await purge(refilled, "--refill", "200");
   expect(api.requests[1]?.body).toEqual({ purges: [RECEIPT.id], refill: 200 });

@@ -175,7 +175,7 @@ test("behind Cloudflare Access, the step passes with a service token, and else n
 });
 
 test("a refill follows the purge, and its failures are warnings", async () => {
-  const result = { urls: 2, warm: 4, failures: [{ url: "https://h/b", detail: "weur answered with status 404" }] };
+  const result = { urls: 2, warm: 4, failures: [{ url: "https://h/b", detail: "weur responded with status 404" }] };
   const respond = () => ({ status: 200, body: api.requests.length > 1 ? result : RECEIPT });
   const { said, exit, outputs } = await deploy(respond, { prefixes: "https://h/", refill: "200" });
   expect(api.requests[1]?.body).toEqual({ purges: [RECEIPT.id], refill: 200 });

@@ -154,7 +154,7 @@ describe("an error", () => {
     const { error } = await outcomeOf(clientAs("read").status());
     expect(error).toMatchObject({
       code: "unreachable",
-      message: "No answer from http://control.test: connect ECONNREFUSED",
+      message: "No response from http://control.test: connect ECONNREFUSED",
     });
     expect(faults).toEqual([]);
   });

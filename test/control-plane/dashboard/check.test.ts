@@ -163,7 +163,7 @@ describe("problems", () => {
   });
 
   it.each([null, "text", [], { title: 7 }])("are made of the status when the body is %o", (body) => {
-    expect(problemOf(502, body)).toEqual({ status: 502, title: "The answer was 502", errors: [] });
+    expect(problemOf(502, body)).toEqual({ status: 502, title: "The status was 502", errors: [] });
   });
 });
 

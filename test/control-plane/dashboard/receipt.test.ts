@@ -29,7 +29,7 @@ it("has an address that names the view below it, and no second dialog", () => {
 describe("the time line", () => {
   it("orders the regions by their times, on an axis with a round end", () => {
     const regions: Purge["regions"] = [
-      { region: "oc", state: "pending", reason: "its hub does not answer" },
+      { region: "oc", state: "pending", reason: "its hub does not respond" },
       { region: "apac", state: "applied", appliedAt: instantAt(1200), entries: 3 },
       { region: "weur", state: "applied", appliedAt: instantAt(150) },
     ];
@@ -38,7 +38,7 @@ describe("the time line", () => {
       rows: [
         { region: "weur", tone: "good", position: 0.1, label: "150 ms", notes: ["accepted it"] },
         { region: "apac", tone: "good", position: 0.8, label: "1.20 s", notes: ["3 marked stale"] },
-        { region: "oc", tone: "warn", label: "pending", notes: ["its hub does not answer"] },
+        { region: "oc", tone: "warn", label: "pending", notes: ["its hub does not respond"] },
       ],
     });
   });

@@ -56,11 +56,11 @@ it("leads with the most urgent alert, since when and what to do, and lists the o
 });
 
 it("says so if the control API is silent, since the state is then old", () => {
-  const problem = { status: 0, title: "No answer", errors: [] };
+  const problem = { status: 0, title: "No response", errors: [] };
   const connection = { kind: "lost", since: epochMillis(50_000), problem } as const;
   expect(verdictOf(state([region("weur")], { connection }), "Check the network.")).toMatchObject({
     tone: "bad",
-    sentence: "The control API does not answer",
+    sentence: "The control API does not respond",
     action: "Check the network. Retrying.",
     since: { at: 50_000 },
   });

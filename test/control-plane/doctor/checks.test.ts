@@ -172,8 +172,8 @@ describe("the checks of a running CDN", () => {
   test.each([
     [
       "a silent region",
-      { nodes: [weur, { kind: "hub", region: "enam", reason: "did not answer in time" }] },
-      "problem region enam: none of its nodes answers",
+      { nodes: [weur, { kind: "hub", region: "enam", reason: "did not respond in time" }] },
+      "problem region enam: none of its nodes responds",
     ],
     [
       "a silent shard",

@@ -112,7 +112,7 @@ test.each<[Seen, string]>([
   [{ replies: all({ etag: 'W/"1"' }) }, 'warning ETag of shop: "1" of /a.css arrives as W/"1"'],
   [{ replies: all({ ...tagged, etag: 'W/"1"' }), direct: UNREACHED }, "warning ETag of shop: could not be settled"],
   [{ direct: { replies: all().with(1, reply(200, { etag: '"2"' })) } }, "warning ETag of shop: could not be settled"],
-  [{ replies: all({ "meridian-request-id": "1" }) }, "problem fetches from shop: are answered by Meridian"],
+  [{ replies: all({ "meridian-request-id": "1" }) }, "problem fetches from shop: are served by Meridian"],
   [{ replies: [reply(403, { "cf-mitigated": "challenge" })] }, "problem fetches from shop: get a challenge"],
   [{ urls: [{ fault: "the time is up" }] }, "warning fetches from shop: could not be settled"],
   [{ override: { with: [reply(200), reply(200)], without: reply(200) } }, "warning host of shop: could not be settled"],

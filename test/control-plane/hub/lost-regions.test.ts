@@ -28,7 +28,7 @@ test("a purge whose receipt was never read before a region was lost is partial, 
   restart(network);
   const early = await look(network, dot);
   expect(early).toMatchObject({ state: "partial", missing: ["apac"] });
-  expect(early.regions.find(({ region }) => region === "apac")?.reason).toBe("its hub does not answer");
+  expect(early.regions.find(({ region }) => region === "apac")?.reason).toBe("its hub does not respond");
   while (network.now < acceptedAt + unreachedExpireAfter({}) + HUB_LIMITS.restartSkewMillis + 500) {
     await network.run(12_000);
     restart(network);

@@ -284,7 +284,7 @@ test("the summary names the programs, the host, and what is cached", async () =>
     "Not cached: /me (the site forbids it)",
     "Not cached: /new (the site gives no TTL)",
     "Cached:     /a.png (for five minutes, because the site gives no TTL)",
-    "Rechecked:  /b.css (the site is asked each time whether they have changed)",
+    "Rechecked:  /b.css (the site is queried each time whether they have changed)",
   ]);
 });
 
@@ -667,7 +667,7 @@ describe("the command", () => {
 
   test("does not guess from an error", async () => {
     const { err, exit } = await runCommand(register, ["init", `${address}/none`, "--print"]);
-    expect([exit, err]).toEqual([1, expect.stringContaining("answers 404")]);
+    expect([exit, err]).toEqual([1, expect.stringContaining("responds with 404")]);
   });
 
   const shop = { ...example.origins.shop, url: "https://my.site" };

@@ -111,7 +111,7 @@ describe("notes", () => {
   });
 
   it.each<[string, [ProbeKind, ProbeResult][], Partial<LatencyReport>, string]>([
-    ["a cold probe that was a hit", [["cold", resultOf(1, hit)]], {}, "1 of 1 cold probes were answered from a cache"],
+    ["a cold probe that was a hit", [["cold", resultOf(1, hit)]], {}, "1 of 1 cold probes were served from a cache"],
     [
       "a cold probe that was revalidated",
       [["cold", resultOf(1, { outcome: { kind: "revalidated", tier: "shard" } })]],

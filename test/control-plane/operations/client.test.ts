@@ -132,8 +132,8 @@ describe("a failure gives advice", () => {
     const broken = await client.follow(ROUTES.tail, { query: {} }, 20, () => "more");
     await client.close();
     silent.close();
-    expect(result.kind === "failed" && told(result.failure)).toContain("did not answer in time");
-    expect(broken && told(broken)).toContain("did not answer in time");
+    expect(result.kind === "failed" && told(result.failure)).toContain("did not respond in time");
+    expect(broken && told(broken)).toContain("did not respond in time");
   });
 
   it("after 401, with and without a token", async () => {

@@ -14,8 +14,8 @@ describe("a connection that fails", () => {
     ["ERR_SSL_WRONG_VERSION_NUMBER", "wrong version number", "does not use TLS", "nothing"],
     ["EPROTO", "write EPROTO 00:error:0A00010B:SSL routines::wrong version number", "does not use TLS", "nothing"],
     ["ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION", "", "TLS with it failed (ERR_SSL_TLSV1_ALERT", "nothing"],
-    ["HPE_INVALID_CONSTANT", "Expected HTTP/", "answer is not HTTP", "perhaps"],
-    ["", "Response does not match the HTTP/1.1 protocol (Expected HTTP/)", "answer is not HTTP", "perhaps"],
+    ["HPE_INVALID_CONSTANT", "Expected HTTP/", "response is not HTTP", "perhaps"],
+    ["", "Response does not match the HTTP/1.1 protocol (Expected HTTP/)", "response is not HTTP", "perhaps"],
     ["ECONNREFUSED", "", "nothing listens", "nothing"],
     ["ENOTFOUND", "", "cannot be found", "nothing"],
     ["EHOSTUNREACH", "", "no route to its host", "nothing"],
@@ -24,7 +24,7 @@ describe("a connection that fails", () => {
     ["ERR_INVALID_CHAR", "Invalid character in header", "cannot be sent", "nothing"],
     ["ECONNRESET", "", "closed the connection", "perhaps"],
     ["UND_ERR_SOCKET", "other side closed", "closed the connection", "perhaps"],
-    ["UND_ERR_HEADERS_TIMEOUT", "", "did not answer in time", "perhaps"],
+    ["UND_ERR_HEADERS_TIMEOUT", "", "did not respond in time", "perhaps"],
     ["EWHATEVER", "no idea", "no idea (EWHATEVER)", "perhaps"],
   ])("with %s (%s) says that %s, and what was sent", (code, detail, clause, sent) => {
     const error = connectionError(code, detail);

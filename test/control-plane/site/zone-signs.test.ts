@@ -44,7 +44,7 @@ async function doctor(zone: Zone): Promise<string> {
 
 test.each(["max-age=14400", "public, max-age=14400"])("the zone's %s is not taken for the server's", async (files) => {
   const { out, err } = await init({ files });
-  expect(err).toMatch(/^Zone: +Cloudflare answers/m);
+  expect(err).toMatch(/^Zone: +Cloudflare responds/m);
   expect(err).toMatch(/^Unknown: +\/site.css \(Cloudflare hides/m);
   expect(err).toMatch(/warning: \/site.css: .*Browser Cache TTL.*Respect Existing Headers/);
   expect(err).not.toContain("stay cached for up to 4 hours");
@@ -61,7 +61,7 @@ test("another lifetime from the zone's cache may be the zone's too, so files get
 
 test("init does not advise the server's address, which deploy would refuse", async () => {
   const { out } = await init({});
-  expect(out).toContain("Cloudflare answers for this name");
+  expect(out).toContain("Cloudflare responds for this name");
   expect(out).not.toContain("Another cache");
 });
 

@@ -62,7 +62,7 @@ describe("RFC 9457 and RFC 9209: our own errors", () => {
       status: 504,
       code: "origin-timeout",
       title: "Gateway timeout",
-      detail: "The origin did not answer in 30 s.",
+      detail: "The origin did not respond in 30 s.",
       proxyError: "http_response_timeout",
     });
     expect(status).toBe(504);
@@ -76,7 +76,7 @@ describe("RFC 9457 and RFC 9209: our own errors", () => {
       type: "urn:meridian:problem:origin-timeout",
       title: "Gateway timeout",
       status: 504,
-      detail: "The origin did not answer in 30 s.",
+      detail: "The origin did not respond in 30 s.",
       code: "origin-timeout",
     });
   });

@@ -35,6 +35,6 @@ export function originsPanel(state: PageState): JSX.Element {
       { name: "Seen from", kind: "wide", cell: ({ regions }) => regions.join(", ") },
     ],
   });
-  const note = `${formatCount(originErrors)} of the period's ${formatCount(originRequests)} requests got a 5xx or no answer.`;
+  const note = `${formatCount(originErrors)} of the period's ${formatCount(originRequests)} requests got a 5xx or no response.`;
   return panel("origins", "Origins", list, note);
 }

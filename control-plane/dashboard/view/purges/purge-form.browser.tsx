@@ -96,7 +96,7 @@ function result(state: PageState, errors: readonly FieldError[]): JSX.Element | 
       const { entries, bytes, spared, missing } = submission.found;
       const sparedText = spared === undefined ? "" : `, and spare ${formatPlural(spared, "immutable file")}`;
       const found = `Would purge ${formatPlural(entries, "entry", "entries")}, ${formatBytes(bytes)}${sparedText}.`;
-      const missingText = missing.length > 0 ? ` ${missing.join(", ")} did not answer.` : "";
+      const missingText = missing.length > 0 ? ` ${missing.join(", ")} did not respond.` : "";
       return <p>{`${found} Nothing was purged.${missingText}`}</p>;
     }
     case "sent":

@@ -92,7 +92,7 @@ function details({ advice, live = [], regions: [first], route, origin, key }: Pa
         label: "Cache contents by region",
         rows: live,
         keyOf: ({ region }) => region,
-        empty: "No region was asked.",
+        empty: "No region was queried.",
         columns: [
           { name: "Region", cell: ({ region }) => region },
           { name: "Stored", cell: ({ stored, state }) => (state === "alive" ? storedText(stored) : state) },

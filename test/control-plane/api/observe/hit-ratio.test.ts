@@ -95,7 +95,7 @@ test("a scanner, redirects and preflights lower no hit ratio, and are shown apar
   expect(top).toMatch(/REQUESTS +EXCLUDED +HITS +MISS CAUSE\nall +260 +160 +99\.0 % +a first visit/);
   expect(top).toMatch(/260 +160 +99\.0 % +.*Germany/);
   expect(top).toContain("HITS leaves out the EXCLUDED requests");
-  expect(status).toContain("260 requests in total, 99.0 % hits among the 100 that a cache could have answered.");
+  expect(status).toContain("260 requests in total, 99.0 % hits among the 100 that a cache could have served.");
   expect(status).toContain("Page hit ratio: 99.0 % (99 of 100).");
   expect(status).not.toContain("as misses");
 });
@@ -141,7 +141,7 @@ test("no screen shows a hit ratio if all requests are excluded", async () => {
   expect(stats.total.hitShare).toBeNull();
   expect(dashboardRatios(traffic).join()).not.toMatch(/%|NaN/);
   expect(top).toMatch(/10 +10 +- +.*Germany/);
-  expect(status).toContain("10 requests in total, none of which a cache could have answered.");
+  expect(status).toContain("10 requests in total, none of which a cache could have served.");
   expect(status).not.toContain("Page hit ratio");
 });
 

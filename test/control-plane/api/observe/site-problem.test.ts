@@ -123,7 +123,7 @@ describe.each([401, 403, 429])("refusals with %i", (status) => {
 test("a failure names the worst URL, unless a large site's unlisted URLs outweigh it", () => {
   const steps = [get("/", 10), get("/a", 5, 404), get("/b", 9, 502)];
   expect(errorAfter(steps)?.detail).toBe(
-    `${SITE}/b answers 502. In the last minutes, 2 URLs of this host have failed.`,
+    `${SITE}/b responds with 502. In the last minutes, 2 URLs of this host have failed.`,
   );
   expect(errorAfter(steps, 2)).toBeUndefined();
 });

@@ -26,10 +26,10 @@ test.each<[string, object, RegExp]>([
   [
     "a failing page",
     { ...next({ cause: "scout" }), recentCause: "origin-error" },
-    /^Not cached: the origin answers with an error/,
+    /^Not cached: the origin responds with an error/,
   ],
   ["a page that was repaired", { recentCause: "origin-error" }, /^Cached in apac/],
-  ["a silent region", next({ outcome: "elsewhere" }, { state: "silent" }), /^Not cached in the regions that answer/],
+  ["a silent region", next({ outcome: "elsewhere" }, { state: "silent" }), /^Not cached in the regions that respond/],
   ["a login", { mode: "bypass", cause: "bypass-cookie" }, /^Not cached: requests have a login/],
   ["a route that bypasses", { mode: "bypass" }, /^Never cached: the route images sends such a GET/],
   ["a redirect", { edgeAnswer: { status: 301, reason: "redirect", text: "Redirects to /b" } }, /301: Redirects to \/b/],

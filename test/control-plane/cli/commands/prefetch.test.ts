@@ -199,7 +199,7 @@ it("reports URLs that got an error response", async () => {
     "https://h/a",
     "--wait",
   );
-  expect(run.err).toContain("https://h/a: weur answered with status 404");
+  expect(run.err).toContain("https://h/a: weur responded with status 404");
 });
 
 describe("the result", () => {

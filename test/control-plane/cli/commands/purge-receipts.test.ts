@@ -91,7 +91,7 @@ describe("a receipt that does not hold yet", () => {
     const silent = { ...REGION_LIST, regions: REGION_LIST.regions.map(({ hub: _hub, ...region }) => region) };
     const run = await verify(responderWith(RECEIPT, silent), [RECEIPT.id]);
     expect(run.exit).toBe(3);
-    expect(run.out).toContain("did not answer: enam, weur");
+    expect(run.out).toContain("did not respond: enam, weur");
   });
 
   it("is one whose own state is not applied", async () => {

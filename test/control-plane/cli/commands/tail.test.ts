@@ -46,7 +46,7 @@ it("prints aligned lines, what is not shown, and regions that do not respond", a
   });
   expect(run.err).toContain("Listening to requests in apac, weur.");
   expect(run.out.split("\n")).toEqual([
-    "weur does not answer: its requests are not shown",
+    "weur does not respond: its requests are not shown",
     "10:15:00.120  apac  200  hit             4 ms  GET   shop.example/a?b  203.0.113.0/24 JP",
     "10:15:00.120  apac  502  revalidated   1.23 s  POST  shop.example/a?b  203.0.113.0/24 JP  expired",
     "apac: 1,998 more requests are not shown (sample: 0.1 %)",

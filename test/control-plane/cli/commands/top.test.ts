@@ -39,7 +39,7 @@ it("shows what is requested most, why it misses, and what to do", async () => {
   expect(run.out).toMatch(/40 +https:\/\/shop\.example\/news +the origin has changed it without a purge/);
   expect(run.out).toMatch(/pages +9,100 +91\.0 % +requests have cookies that are not in the key/);
   expect(run.out).toMatch(/What to do:\n +the origin has changed it without a purge: Purge it.*\n\n/);
-  expect(run.out).toContain("Without apac, which did not answer.");
+  expect(run.out).toContain("Without apac, which did not respond.");
 });
 
 it("lists the busiest hosts with their hits and errors, unless there is only one", async () => {

@@ -65,7 +65,7 @@ test.each<[RegExp, HostResponse, Partial<AccountHosts>]>([
   [/^wrong: the zone example.com is paused/, SAME, { zones: [{ name: "example.com", isActive: false }] }],
   [/^wrong: its certificate is not ready/, failure("ERR_SSL_SSL/TLS_ALERT_HANDSHAKE_FAILURE"), {}],
   [/^wrong: another Worker.*\(blog\)/, proxied(200), { attachments: [rival] }],
-  [/^wrong: Cloudflare answers with 200/, proxied(200), { attachments: [{ ...rival, pattern: `${HOST}/blog/*` }] }],
+  [/^wrong: Cloudflare responds with 200/, proxied(200), { attachments: [{ ...rival, pattern: `${HOST}/blog/*` }] }],
   [/^wrong: another version/, OTHER, {}],
   [/^wrong: another version/, proxied(200, { "meridian-request-id": "1" }), {}],
   [/^unverified: .*challenge/, proxied(403, { "cf-mitigated": "challenge" }), {}],
@@ -89,7 +89,9 @@ test("a host fails if Meridian does not reach the origin, but not for the origin
 test("a site that Meridian serves on plain HTTP gets a warning, unless it redirects to https", async () => {
   const onHttp = async (response: HostResponse) => (await outcome([SAME], {}, proxied(200), response)).said;
   const own = { "meridian-request-id": "1" };
-  expect(await onHttp(proxied(200, own))).toMatch(/^reached: http:\/\/www.example.com\/ answers 200.*https: true/);
+  expect(await onHttp(proxied(200, own))).toMatch(
+    /^reached: http:\/\/www.example.com\/ responds with 200.*https: true/,
+  );
   expect(await onHttp(proxied(301, { ...own, location: `http://${HOST}/` }))).toMatch(/^reached: .*redirects to http:/);
   expect(await onHttp(proxied(301, { ...own, location: `https://${HOST}/` }))).toBe("reached");
   expect(await onHttp(proxied(200))).toBe("reached");

@@ -51,7 +51,7 @@ const SYMPTOMS = [
     /with (404|500)/,
   ],
   ["an error in only every seventh response", ({ turn }) => (turn % 7 === 6 ? NO_SCRIPT : undefined), /with 500/],
-  ["objects that throw", ({ kind }) => (kind === "version" ? SILENT : undefined), /Durable Objects do not answer/],
+  ["objects that throw", ({ kind }) => (kind === "version" ? SILENT : undefined), /Durable Objects do not respond/],
   ["a missing certificate", () => NO_CERTIFICATE, /certificate is not ready/],
   ["a missing name", () => fail("ENOTFOUND"), /cannot be found/],
   ["a missing control host", ({ url }) => (url.startsWith(CONTROL) ? NO_ROUTE : undefined), /-control\..*with 404/],
@@ -82,7 +82,7 @@ const NO_ORIGIN = respond(502, { ...OWN, "proxy-status": "meridian;error=connect
 
 test.each([
   ["an origin that refuses", "page", NO_ORIGIN, /does not reach the origin/],
-  ["the origin's own 404", "page", respond(404, OWN), /first page answers with 404/],
+  ["the origin's own 404", "page", respond(404, OWN), /first page responds with 404/],
   ["a daily limit", "version", respond(429, {}, "error code: 1027"), /00:00 UTC/],
   ["a challenge", "version", respond(403, { "cf-mitigated": "challenge" }), /challenge.*on workers\.dev/],
   ["a login of Access", "version", respond(302, { location: "https://a.cloudflareaccess.com/" }), /Access/],
@@ -170,5 +170,5 @@ test("a trial passes if its origin wakes after a minute", async () => {
 
 test("an origin's own error page is reported with its origin, not as Cloudflare's error", async () => {
   const { result } = await check(atOrigin(respond(500, OWN, "error code: 1101")));
-  expect(result.cause).toBe(`${SITE}: its first page answers with 500. The page's origin is ${ORIGIN}`);
+  expect(result.cause).toBe(`${SITE}: its first page responds with 500. The page's origin is ${ORIGIN}`);
 });

@@ -196,7 +196,7 @@ describe("a first deployment", () => {
       "504",
     ],
     ["the first page times out", { page: TIMEOUT }, "not for its first page"],
-    ["the check times out", { check: TIMEOUT }, "it answered before"],
+    ["the check times out", { check: TIMEOUT }, "it responded before"],
     ["the Worker throws", { page: hostResponse(500) }, "with 200 before, and with 500"],
     [
       "the rehearsal and the check get a 404",
@@ -271,8 +271,8 @@ describe("a first deployment", () => {
   });
 
   test.each<[string, Situation, string]>([
-    ["a waiting room", { page: own(503, { "retry-after": "20" }) }, "answers with 503"],
-    ["an access rule", { page: own(403, { "meridian-error": "forbidden" }) }, "answers with 403"],
+    ["a waiting room", { page: own(503, { "retry-after": "20" }) }, "responds with 503"],
+    ["an access rule", { page: own(403, { "meridian-error": "forbidden" }) }, "responds with 403"],
     [
       "an API without a first page",
       { earlier: hostResponse(404), rehearsed: missing, page: ofOrigin(404) },
@@ -283,7 +283,7 @@ describe("a first deployment", () => {
       { earlier: behindRedirect(hostResponse(401)), page: behindRedirect(ofOrigin(401)) },
       "401, as before",
     ],
-    ["an error at a new name", { routes: ["new.example.com", CONTROL], page: ofOrigin(403) }, "answers with 403"],
+    ["an error at a new name", { routes: ["new.example.com", CONTROL], page: ofOrigin(403) }, "responds with 403"],
     [
       "a challenge",
       { check: hostResponse(403, { "cf-mitigated": "challenge" }) },

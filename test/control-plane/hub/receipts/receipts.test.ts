@@ -139,7 +139,7 @@ describe("a receipt", () => {
     expect(partial).toMatchObject({ state: "partial", missing: ["apac"] });
     expect(partial.regions.find(({ region }) => region === "apac")).toMatchObject({
       state: "pending",
-      reason: "its hub does not answer",
+      reason: "its hub does not respond",
     });
     const longest = unreachedExpireAfter({});
     expect((partial.completeBy as number) - partial.acceptedAt).toBeLessThanOrEqual(longest + 200);

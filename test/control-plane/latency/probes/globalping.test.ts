@@ -206,7 +206,7 @@ it.each<[string, ApiReply[], string]>([
     [[422, { error: { type: "no_probes_found", message: "No suitable probes found." } }]],
     "No suitable",
   ],
-  ["the response is not the API's", [[200, { hello: 1 }]], "an answer that is not understood (200)"],
+  ["the response is not the API's", [[200, { hello: 1 }]], "a response that is not understood (200)"],
   [
     "it never finishes",
     [created("slow"), measurementOf("in-progress", [])],

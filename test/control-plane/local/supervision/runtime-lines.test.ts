@@ -22,7 +22,7 @@ describe("a line of a region's runtime", () => {
     [
       "a client that hung up",
       "error",
-      logLine("the control API failed to answer", { thrown: new Error("Network connection lost.") }),
+      logLine("the control API failed to respond", { thrown: new Error("Network connection lost.") }),
     ],
     ["a peer that is down", "error", "kj/async-io-unix.c++:1: connect(): Connection refused"],
     [
@@ -48,8 +48,8 @@ describe("a line of a region's runtime", () => {
     );
     const error = new TypeError("x is not a function");
     expect(
-      screenText({ level: "error", message: logLine("a shard failed to answer", { requestId: "a1", thrown: error }) }),
-    ).toBe("a shard failed to answer: TypeError: x is not a function");
+      screenText({ level: "error", message: logLine("a shard failed to respond", { requestId: "a1", thrown: error }) }),
+    ).toBe("a shard failed to respond: TypeError: x is not a function");
     const long = screenText({ level: "error", message: "x".repeat(5000) });
     expect(long).toHaveLength(SCREEN_LINE_CHARACTERS);
   });
@@ -117,7 +117,7 @@ describe("a runtime that did not start", () => {
 describe("a breaker that changes", () => {
   test.each([
     ["opened", 'the origin "shop" fails repeatedly'],
-    ["closed", 'the origin "shop" answers again'],
+    ["closed", 'the origin "shop" responds again'],
   ])("is reported with the origin's name if it has %s", (breaker, words) => {
     const message = logLine("a breaker changed", { origin: "shop", breaker });
     expect(originNotice({ level: "warn", message })).toEqual({ origin: "shop", text: expect.stringContaining(words) });
@@ -133,7 +133,7 @@ describe("a breaker that changes", () => {
 
 test("a request that another origin served is reported with both names", () => {
   const message = logLine("a request went to another origin", { requestId: "r", origin: "shop", instead: "copy" });
-  expect(failoverNotice({ level: "warn", message })).toBe('the origin "shop" fails: "copy" answers in its place');
+  expect(failoverNotice({ level: "warn", message })).toBe('the origin "shop" fails: "copy" responds in its place');
   expect(failoverNotice({ level: "warn", message: logLine("other", { origin: "shop" }) })).toBeUndefined();
 });
 

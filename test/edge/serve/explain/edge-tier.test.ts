@@ -34,7 +34,7 @@ test.each([
 
 test("a fresh hit is copied, a fill only by the hit after it", () => {
   expect(edgeTier(on(), report()).text).toMatch(/^Keeps a copy of the next response/);
-  expect(edgeTier(on(), report({ lookup: "absent" })).text).toMatch(/^Asks the region/);
+  expect(edgeTier(on(), report({ lookup: "absent" })).text).toMatch(/^Fetches from the region/);
 });
 
 test("without a report only the route is evaluated", () => {

@@ -73,11 +73,11 @@ test("the shield decides about a comparison, and the region about a private requ
 test("no region serves what the edge responds to by itself", () => {
   const edgeResponse = { status: 403, reason: "country-denied", text: "" };
   const { outcome, text } = nextResponse("enam", report("fresh"), { ...BEYOND, edgeAnswer: edgeResponse });
-  expect([outcome, text]).toEqual(["edge", "Nothing: the edge answers with 403 (country-denied)."]);
+  expect([outcome, text]).toEqual(["edge", "Nothing: the edge responds with 403 (country-denied)."]);
 });
 
 test("a region that cannot serve the URL says why", () => {
-  expect(nextResponse("weur", "silent", BEYOND).text).toContain("does not answer");
+  expect(nextResponse("weur", "silent", BEYOND).text).toContain("does not respond");
   expect(nextResponse("weur", "excluded", BEYOND).text).toContain("residency");
   expect(nextResponse("weur", report("fresh", { trust: "refuse" }), BEYOND).outcome).toBe("error");
   expect(nextResponse("weur", report("fresh"), { ...BEYOND, isCached: false }).outcome).toBe("bypass");
