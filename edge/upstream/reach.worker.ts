@@ -72,7 +72,7 @@ export async function reach(node: () => Node, call: NodeRequest): Promise<Reache
     const cause = String(error);
     return (await probe()) ? { kind: "broken", cause, sent } : { kind: "unreachable", cause };
   };
-  (mayRepeat(init) ? sendAgain(send) : send()).then(
+  (mayResend(init) ? sendAgain(send) : send()).then(
     (response) => end({ kind: "response", response }),
     (error: unknown) => diagnose(error).then(end, reject),
   );
@@ -87,7 +87,7 @@ export async function reach(node: () => Node, call: NodeRequest): Promise<Reache
 }
 
 /** Whether a request may be sent again. A body of bytes marks a query that is cached by its content (wire.ts). */
-const mayRepeat = ({ method = "GET", body }: RequestInit): boolean =>
+const mayResend = ({ method = "GET", body }: RequestInit): boolean =>
   body instanceof Uint8Array || !mustArriveOnce({ method, upload: body ?? undefined });
 
 /** Calls `giveUp` when a silent node has failed its probe, or the budget is used up. Returns the function that stops it. */

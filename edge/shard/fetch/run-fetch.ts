@@ -207,7 +207,7 @@ async function mergeConfirmation(
   const applies = appliesToStored(confirm.response, notModified.headers, fetch.policy.notModified);
   if (isPurged || notModified.meta?.overtaken !== undefined) {
     const vector = purgeState.joined(fetch.vector);
-    if (ports.mayRepeat?.(vector) === false) return SUPERSEDED;
+    if (ports.mayFetchAgain?.(vector) === false) return SUPERSEDED;
     return runFetch(ports, { ...fetch, vector, confirm: undefined, isRepetition: true });
   }
   if (!applies) return runFetch(ports, { ...fetch, confirm: undefined });
