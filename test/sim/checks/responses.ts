@@ -160,7 +160,7 @@ export class ResponseChecks {
       : kind === "private" && journey.wasPrivate;
   }
 
-  /** A data centre that has missed a version goes by the one before (docs/reference/operating.md#while-no-region-answers). */
+  /** A data centre that has missed a version goes by the one before (docs/reference/operating.md#while-no-region-responds). */
   #isClosed({ object, requestedAt, isolate, dataCentre }: Journey): boolean {
     const { closed } = this.#plan;
     if (!closed?.objects.includes(object)) return false;
