@@ -34,7 +34,7 @@ export function planForDatabases(damaged: readonly DamagedDatabase[], soundLogs:
         "It contains acknowledged purges, and no other region's hub is certain to have them all.",
         "To start without them, losing their receipts and idempotency keys, move it away:",
         ...logs.map(({ file }) => `  mv '${folderOf(file)}' '${folderOf(file)}.damaged'`),
-        "Nothing stale will be served, since every cache starts empty. Or keep it, and start with a new folder: npx meridian up --state FOLDER",
+        "No purge that was complete is undone. Or keep it, and start with a new folder: npx meridian up --state FOLDER",
       ],
     };
   }
