@@ -136,8 +136,8 @@ export async function actBefore(actions: RouteActions, arriving: Arriving, ports
   const opened = await checkPasswords(arriving, ports, said);
   if (opened.kind !== "on") return opened;
   for (const route of admitted.guardedBy ?? []) {
-    // The routes in `guardedBy` only check the request, and remove nothing. Its own route must still see the token, or
-    // it would share the response.
+    // The routes in `guardedBy` only check the request, and remove nothing. The request's own route must still see the
+    // token, or it would share a personal response.
     const guards = actionsOf(route);
     const checked =
       guards && (await checkPasses(guards, { ...arriving, admitted: { ...admitted, route } }, ports, said));
@@ -160,7 +160,7 @@ async function checkPasswords(
   { checkPassword }: BeforePorts,
   said: readonly HeaderLine[],
 ): Promise<Before> {
-  // A certificate's challenge on plain HTTP needs no password: it goes only to the server's port 80, uncached and
+  // An ACME certificate challenge on plain HTTP needs no password: it goes only to the server's port 80, uncached and
   // without its headers.
   const isForPort80 = admitted.secureUrl !== undefined && admitted.handling === "pass-at-edge";
   if (isForPort80 && isCertificateChallenge(method, admitted.url)) return { kind: "on", admitted, headers, said };

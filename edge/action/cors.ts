@@ -44,7 +44,6 @@ export function addCorsHeaders(rules: CorsRules, request: HeadersList, response:
   if (rules.expose.length > 0) response.append("access-control-expose-headers", rules.expose.join(", "));
 }
 
-/** Adds a name to `Vary` unless it is already there. */
 export function addVary(headers: HeadersList, name: string): void {
   const vary = headers.get("vary");
   const names = (vary ?? "").split(",").map((part) => part.trim().toLowerCase());

@@ -25,7 +25,8 @@ const FOR_PROXIES = /^(?:.+-cache-control|surrogate-control)$/i;
 export function rulesForError({ remove = [], set = {}, add = {} }: Rules, error: HeadersList): Rules {
   const applies = ([name, value]: readonly [string, string]): boolean =>
     !(FOR_BROWSERS.test(name) || FOR_PROXIES.test(name)) || forbidsReuse(name, value, error);
-  // Without its caching headers, a browser may guess a lifetime for a 404 (RFC 9111 section 4.2.2).
+  // Rules may not remove an error's caching headers: a browser could then guess a lifetime for a 404 (RFC 9111 section
+  // 4.2.2).
   const mayRemove = (name: string): boolean =>
     !FOR_BROWSERS.test(name) &&
     !(FOR_PROXIES.test(name) && forbidsReuse(name, error.get(name.toLowerCase()) ?? "", error));
@@ -47,8 +48,8 @@ export const isPageForScript = (request: HeadersList, status: number, response: 
   /^(?:script|style)$/.test(request.get("sec-fetch-dest") ?? "");
 
 /**
- * Headers whose rules skip Meridian's own responses: they describe the origin's content, or are only for admitted
- * visitors.
+ * Headers that a route's rules may not change on Meridian's own responses. They describe the origin's content, or are
+ * only for admitted visitors.
  */
 const FOR_ORIGIN_ONLY = /^(?:content-(?:type|disposition|language)|location|set-cookie)$/i;
 

@@ -32,7 +32,6 @@ export function passwordsAtHost(admitted: Admitted, headers: HeadersList): strin
   return [...new Set(closedRoutes(admitted.config).flatMap((route) => Object.values(passwordsAt(route, admitted))))];
 }
 
-/** Whether any route has a password. */
 export const hasPasswords = (config: Config): boolean => closedRoutes(config).length > 0;
 
 /** The headers without `Authorization`, for a request whose password the edge has checked. */

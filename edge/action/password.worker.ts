@@ -6,8 +6,8 @@ import { makeMac, verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 import type { BeforePorts } from "./before.ts";
 
 /**
- * Creates the password check for the secrets in `env`. Both texts are normalized to NFC (RFC 7617 section 2.1), which
- * some clients omit.
+ * Creates the password check for the secrets in `env`. The password and the secret are normalized to NFC (RFC 7617
+ * section 2.1), which some clients omit.
  */
 export const passwordCheck =
   (env: Environment): BeforePorts["checkPassword"] =>
@@ -25,6 +25,6 @@ function passwordIn(authorization: string): string | undefined {
   const latin1 = /:(.*)/s.exec(atob(encoded))?.[1];
   if (latin1 === undefined) return undefined;
   const utf8 = new TextDecoder().decode(Uint8Array.from(latin1, (character) => character.charCodeAt(0)));
-  // Some clients ignore the challenge's charset, and send ISO 8859-1 (appendix B.2).
+  // Some clients ignore the challenge's charset, and send ISO 8859-1 (RFC 7617 appendix B.2).
   return utf8.includes("\ufffd") ? latin1 : utf8;
 }

@@ -28,7 +28,8 @@ export const actionPorts = (env: Environment, { rates, tokens }: ActionMemory, c
     try {
       return (await limiter.limit({ key })).success;
     } catch (problem) {
-      // The isolate's own limit still applies, and a failing counter must not close the route.
+      // Let the request pass: a failing binding must not close the route, and the isolate's own rate limit still
+      // applies.
       log("warn", "a rate limit binding failed", { binding, problem: `${problem}` });
       return true;
     }

@@ -28,7 +28,7 @@ export const rateKey = (route: string, address: string | undefined): string =>
 
 const fillingOf = ({ requests, perSeconds }: RateRule): Rate => ({ burst: requests, perSecond: requests / perSeconds });
 
-/** The buckets of one isolate, of at most `limit` clients. */
+/** One isolate's rate-limit buckets, one per client and route. It holds at most `limit`. */
 export class RateTable {
   readonly #limit: number;
   readonly #buckets = new Map<string, Bucket>();

@@ -64,7 +64,7 @@ export function targetsBeforeRebuilding(target: string): string[] {
   const queries = [own, ...STYLES.map((plain) => own.map((parameter) => restyled(parameter, plain)))];
   const targets = [...new Set(queries.map((parameters) => parameters.join("&")))]
     .flatMap((text) => [text.replaceAll("+", "%20"), text.replaceAll("%20", "+")])
-    // Builders write `download` as `download=`.
+    // Query builders turn `?download` into `?download=`, so also try it without the "=".
     .flatMap((text) => [text, text.replace(/(?<=^|&)([^&=]+)=(?=&|$)/g, "$1")])
     .map((text) => target.slice(0, start) + (text === "" ? "" : `?${text}`));
   return [...new Set(targets)].filter((other) => other !== target);

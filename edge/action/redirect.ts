@@ -9,13 +9,13 @@ import type { RedirectList } from "../../config/schema/site-actions.ts";
 import { type PathRule, pathRule, targetOf } from "../request/path-pattern.ts";
 import { isCertificateChallenge } from "../request/plain-http.ts";
 
-/** A rule with its position in the list. */
+/** A prepared redirect rule for a path or prefix. If several match, the lowest `position` wins. */
 interface RedirectPath extends PathRule {
   readonly position: number;
   readonly spared: readonly string[];
   readonly status: Redirect["status"];
   readonly query: "keep" | "drop";
-  /** The target's own query with its "?", and its fragment with its "#". Each may be empty. */
+  /** The redirect target's own query, with its "?"; empty if it has none. */
   readonly search: string;
   readonly hash: string;
 }
@@ -29,10 +29,10 @@ export interface RedirectRules {
 }
 
 interface PathIndex {
-  /** The first rule for each path, and for each prefix. */
+  /** The first redirect rule for each exact path. */
   readonly exact: ReadonlyMap<string, RedirectPath>;
   readonly prefixes: ReadonlyMap<string, RedirectPath>;
-  /** The lengths that prefixes have, shortest first. */
+  /** The distinct lengths of the keys of `prefixes`, shortest first. */
   readonly prefixLengths: readonly number[];
 }
 
@@ -79,8 +79,8 @@ function firstRule(
     if (length > path.length) break;
     const rule = prefixes.get(path.slice(0, length));
     if (rule === undefined || isSpared(rule.spared, path)) continue;
-    // `earlier` has a rule for this prefix, which has exempted its own target. A second rule would redirect that target
-    // in a loop.
+    // Skip a site-wide rule if the route (`earlier`) has one for the same prefix. That one has exempted its own target,
+    // and this one would redirect it in a loop.
     if (earlier?.prefixes.has(rule.from)) continue;
     if (first === undefined || rule.position < first.position) first = rule;
   }
@@ -91,7 +91,8 @@ function firstRule(
  * The redirect for `url` (normalized); undefined if there is none. `secure` is whether the client used TLS; it is
  * "unknown" in the local run, which only uses plain HTTP. If the scheme or host changes, methods other than GET and
  * HEAD get 308, because 301 does not preserve them. `written` is the client's spelling of path and query, which is
- * preserved unless a rule replaces it. A certificate's challenge is never redirected: only port 80 may have its token.
+ * preserved unless a rule replaces it. An ACME challenge is never redirected: only the origin's port 80 may have its
+ * token.
  */
 export function redirectOf(
   rules: RedirectRules,

@@ -32,7 +32,7 @@ export interface RouteActions {
   readonly jwt: Actions["jwt"];
   readonly redirect: RedirectRules | undefined;
   readonly cors: CorsRules | undefined;
-  /** Names of secrets by key id. */
+  /** For signed URLs: the name of the secret for each key id. */
   readonly signingKeys: ReadonlyMap<string, string> | undefined;
   /** Lower-case names of request headers that are treated as not sent. */
   readonly removed: readonly string[];
@@ -40,7 +40,6 @@ export interface RouteActions {
   readonly errorPages: ErrorPages | undefined;
 }
 
-/** The actions of a route; undefined if it has none. */
 export const actionsOf = (route: Route): RouteActions | undefined => route.actions && prepared(route);
 
 /**
@@ -48,7 +47,7 @@ export const actionsOf = (route: Route): RouteActions | undefined => route.actio
  * without `cors` uses that of a guarding route which requires a token or password, because preflights have neither.
  */
 export function actionsFor({ config, route, guardedBy }: Admitted): RouteActions | undefined {
-  // Even a route without actions must remove another route's password.
+  // If any route has a password, all need actions: browsers send it to every path, and the edge must remove it.
   if (guardedBy === undefined) return hasPasswords(config) ? prepared(route) : actionsOf(route);
   const all = [route, ...guardedBy].map((one) => prepared(one));
   return {

@@ -119,8 +119,8 @@ export function checkSignature(
     [...given.keys()].every((name) => OWN.has(name)) &&
     /^[1-9]\d{0,10}$/.test(expires) &&
     KEY_ID.test(keyId) &&
-    // 256 bits leave two bits of the last character unused. Other values there would be alternative spellings of one
-    // signature.
+    // The last base64url character of a 256-bit signature has two unused bits. They must be zero, so that each
+    // signature has one spelling.
     /^[\w-]{42}[AEIMQUYcgkosw048]$/.test(signature) &&
     (prefix === undefined || SIGNABLE_PREFIX.test(prefix.replace(/%2f/gi, "/"))) &&
     (bound === undefined || bound === "1");
@@ -184,8 +184,8 @@ function spellingsOf(target: string, sent: string): string[] {
 }
 
 /**
- * Whether a path is inside the folder. Folders are signed with plain slashes, so an escaped one after the prefix does
- * not count.
+ * Whether a path is inside the signed folder `prefix`. A path with an escaped slash or backslash after the prefix is
+ * not.
  */
 function isSignedFor(path: string, prefix: string): boolean {
   return isBelow(path, prefix) && !/%2f|%5c/i.test(path.slice(prefix.length));

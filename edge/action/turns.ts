@@ -13,13 +13,13 @@ const UNUSED_TURNS_MILLIS = 10_000;
  */
 export const LONGEST_TURN_MILLIS = 3_600_000;
 
-/** An edge's request for one visitor's turn. */
+/** An edge's request for a new visitor's entry time at a waiting room. */
 export interface TurnRequest {
   readonly room: string;
   readonly perMinute: number;
 }
 
-/** The moment from which the visitor may enter. */
+/** A waiting room's reply: `turn` is the time from which the visitor may enter. */
 export interface TurnGiven {
   readonly turn: EpochMillis;
   /** The queue is full: `turn` is not reserved for the visitor, who has to try again. */

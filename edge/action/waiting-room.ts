@@ -83,8 +83,8 @@ export async function enterRoom(rule: RoomRule, visitor: Visitor, ports: RoomPor
   const stay = millis(60_000 * rule.minutes);
   const { value, headers } = takeCookie(visitor.headers, cookieName(route));
   const shown = await ticketOf(route, value, ports);
-  // A pass must stay valid for `stay` after each request. The extra tenth spares most responses a new cookie, which
-  // would make them `no-store`.
+  // An admitted visitor's cookie must stay valid for `stay` after each request. The extra tenth spares most responses a
+  // new cookie, which would make them `no-store`.
   const passFor = millis(stay + stay / 10);
   const open = async (): Promise<RoomDecision> => {
     const pass = { kind: "pass", at: addMillis(now, passFor) } as const;
