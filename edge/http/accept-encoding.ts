@@ -54,7 +54,7 @@ export function clientAcceptEncoding(header: string | undefined, original: strin
   return isReplaced ? original || undefined : header;
 }
 
-/** The encoding in which we encode text for a client of this form; undefined for none. */
+/** The encoding in which Meridian compresses text for this reduced Accept-Encoding; undefined for none. */
 export const chosenEncoding = (form: AcceptedForm): Encoding | undefined =>
   ENCODINGS.find((encoding) => form.split(", ").includes(encoding));
 

@@ -9,7 +9,9 @@ import { purgeSpelling } from "../../config/runtime/url/purge-spelling.ts";
 import type { HeadersList } from "./headers-list.ts";
 import { isChange } from "./invalidate.ts";
 
-/** The most paths in one `X-Cache-Invalidate`; Ghost names up to four. A longer list purges the whole site. */
+/**
+ * The maximum number of paths in one `X-Cache-Invalidate`; Ghost names up to four. A longer list purges the whole site.
+ */
 export const ANNOUNCED_PATHS = 32;
 
 /**
@@ -21,7 +23,9 @@ export interface AnnouncedPurge {
   readonly prefixes: readonly string[];
 }
 
-/** The purge that the response to a request for `url` (normalized, absolute) announces; undefined if there is none. */
+/**
+ * The purge that a response announces in `X-Cache-Invalidate`, if any. `url` is the request's, normalized and absolute.
+ */
 export function announcedPurge(
   method: string,
   url: string,
@@ -31,7 +35,7 @@ export function announcedPurge(
   const value = headers.get("x-cache-invalidate");
   if (value === undefined || !isChange(method, status)) return undefined;
   const site = `${new URL(url).origin}/`;
-  // A path may contain commas.
+  // A path may contain commas, so split only before a space, another URL or the end.
   const members = value.split(/,\s+|,(?=\/|https?:|$)/);
   const named = [...new Set(members.flatMap((member) => urlOnSite(member.trim(), site, aliases) ?? []))];
   if (named.length === 0) return undefined;
@@ -42,7 +46,7 @@ export function announcedPurge(
   };
 }
 
-/** The URL that a member of the list names; undefined unless that is on the site or one of its aliases. */
+/** The URL that a member of `X-Cache-Invalidate` names; undefined unless that is on the site or one of its aliases. */
 function urlOnSite(member: string, site: string, aliases: Aliases): string | undefined {
   if (!/^(?:\/|https?:\/\/)/i.test(member) || !URL.canParse(member, site)) return undefined;
   const named = new URL(member, site);
@@ -52,7 +56,7 @@ function urlOnSite(member: string, site: string, aliases: Aliases): string | und
   return url?.startsWith(site) ? purgeSpelling(url) : undefined;
 }
 
-/** The longest prefix that covers a pattern. Prefixes consist of whole segments. */
+/** The longest URL prefix of whole segments that covers a pattern: `/p/` for `/p/a*`. */
 function prefixOf(pattern: string): string {
   const [path = pattern] = pattern.split("?", 1);
   return path.includes("*") ? path.slice(0, path.lastIndexOf("/", path.indexOf("*")) + 1) : path;

@@ -44,7 +44,7 @@ export const NO_DIRECTIVES: Directives = Object.freeze({
   maxStale: undefined,
 });
 
-/** Larger values are reduced to this: 68 years, which the RFC considers unlimited (RFC 9111 section 1.2.2). */
+/** The cap on a directive's seconds: 68 years, which the RFC considers unlimited (RFC 9111 section 1.2.2). */
 export const MAX_DELTA_SECONDS = 2 ** 31;
 /** `stale-while-revalidate` without a value. RFC 5861 requires one, but Nuxt and Next.js omit it to mean "always". */
 export const UNLIMITED_WINDOW = seconds(MAX_DELTA_SECONDS);
@@ -71,8 +71,8 @@ const CONTROL_HEADERS = [
 ];
 
 /**
- * Whether `Cache-Control` or any header for CDNs has `directive`. Both directives describe the content, so they count
- * in any of these headers.
+ * Whether `Cache-Control` or any header for CDNs has `directive`. `immutable` and `no-transform` describe the content,
+ * so they count in any of these headers.
  */
 export const listsDirective = (headers: HeadersList, directive: "immutable" | "no-transform"): boolean =>
   CONTROL_HEADERS.some((name) =>

@@ -44,8 +44,8 @@ export function tagForClient(
   if (given === undefined) return undefined;
   const tag = isWeak(given) && plainMeta(headers)?.strong ? marked(given.slice(2)) : given;
   if (status !== 304 && status !== 206) return tag;
-  // Repeat the tag from the client's condition. Its cache finds its copy by that tag (RFC 9111 section 4.3.4), even in
-  // another encoding. A 206 must also have the tag of the download that it continues (section 3.4).
+  // Repeat the tag from the client's condition. The client's cache finds its copy by that tag (RFC 9111 section 4.3.4),
+  // even in another encoding. A 206 must also have the tag of the download that it continues (section 3.4).
   const condition =
     status === 304 ? request.get("if-none-match") : (request.get("if-range") ?? request.get("if-match"));
   const held = tagsIn(condition ?? "");

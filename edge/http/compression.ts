@@ -117,7 +117,7 @@ interface PlainMeta {
 export function plainMeta(headers: HeadersList): PlainMeta | undefined {
   const words = headers.get(PLAIN_HEADER)?.split(" ");
   if (words === undefined) return undefined;
-  // Only our encoder sets Content-Encoding together with the internal header.
+  // The cast is safe: a response with `PLAIN_HEADER` can only have been encoded by Meridian.
   const encoding = headers.get("content-encoding") as Encoding | undefined;
   return { shared: words.includes("shared"), strong: words.includes("strong"), file: words.includes("file"), encoding };
 }

@@ -40,7 +40,6 @@ export function isEndToEnd(headers: HeadersList): (name: string) => boolean {
 /** Whether clients and origins may neither send nor see a header of this lower-case name. */
 export const isInternal = (name: string): boolean => name.startsWith(INTERNAL_PREFIX);
 
-/** A copy without internal headers. */
 export const withoutInternal = (headers: HeadersList): HeadersList => headers.only((name) => !isInternal(name));
 
 /** The `Via` value with Meridian appended (RFC 9110 section 7.6.3). */

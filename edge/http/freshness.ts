@@ -46,8 +46,8 @@ const MEDIA_TYPES = /^(?:(?:image|font|video)\/|application\/(?:(?:x-)?font-|vnd
  */
 const ERROR_HEURISTIC_MILLIS = 5_000;
 /**
- * The lifetime of a stream's playlists and segments. A restarted encoder reuses segment names, but needs a segment's
- * duration, rarely under a second, to list the first. By then, the cached segment of that name has expired.
+ * The lifetime of a stream's playlists and segments. A restarted encoder reuses segment names, but rarely lists its
+ * first segment within a second. By then, the cached one has expired.
  */
 const STREAM_PART_FOR = seconds(1);
 
@@ -99,7 +99,7 @@ export function lifetimeOf(
   return { freshFor: millis(freshFor + toMillis(ageHeader(response.headers))), source };
 }
 
-/** Whether a route's setting has given a lifetime. */
+/** Whether a lifetime comes from one of the route's settings. */
 export const isFromRoute = ({ source }: Lifetime): boolean => source === "route" || source === "page";
 
 /** The lifetime from the route, the origin or a guess, before `lifetimeOf` extends it by the response's `Age`. */
@@ -126,8 +126,8 @@ function givenLifetime(response: DatedResponse, selected: Selected, policy: Poli
   if (!keepable) return SILENT;
   const assumed = assumedLifetime(response, policy);
   if (!mayBeLive(streamPartOf(headers, url), assumed, policy)) return assumed;
-  // A new file's guessed lifetime is almost zero, but a live stream's files are most wanted while new. So they get the
-  // full second.
+  // A new file's guessed lifetime is almost zero, but a live stream's files are most wanted while new. So they get all
+  // of `STREAM_PART_FOR`.
   const isNewFile = assumed.source === "heuristic" && isSuccess(status) && isFileOnDisk(headers);
   const freshFor = isNewFile ? atMost(policy.maxSeconds, toMillis(STREAM_PART_FOR)) : assumed.freshFor;
   return { freshFor: atMost(STREAM_PART_FOR, freshFor), source: "stream" };
@@ -149,8 +149,8 @@ function isSharedPage({ status, headers }: DatedResponse, selected: Selected, ur
 }
 
 /**
- * The age from which a file counts as not written for the request that fetched it. HTTP dates have whole seconds, so
- * one second would be too little.
+ * A file whose `Last-Modified` is at least this old was not generated for the request. HTTP dates have whole seconds,
+ * so one second would be too little.
  */
 const SETTLED_MILLIS = 2_000;
 
@@ -170,7 +170,6 @@ function isSharedAsset(response: DatedResponse, selected: Selected, url: string 
   return streamPartOf(headers, url) !== "playlist";
 }
 
-/** Whether a `Content-Type` is that of a page. */
 export const isHtml = (type: string | undefined): boolean => /^(?:text\/html|application\/xhtml)/i.test(type ?? "");
 
 /** Whether a response gets its lifetime from the route's `pageSeconds`. */
@@ -245,7 +244,6 @@ const atMost = (limit: Seconds | undefined, freshFor: Millis): Millis =>
   limit === undefined ? freshFor : millis(Math.min(freshFor, toMillis(limit)));
 const isSuccess = (status: number): boolean => status >= 200 && status < 300;
 
-/** Whether the origin specifies a lifetime. */
 export const hasExplicitLifetime = (
   response: { readonly headers: HeadersList; readonly bornAt: EpochMillis },
   { targets }: Policy,

@@ -1,5 +1,5 @@
 // Headers (and trailers) as a value: lower-case names, with order and duplicates preserved (RFC 9110 section 5). Pure,
-// so that the cache core does not need a platform's `Headers`; shells convert them.
+// so that the cache core does not need a platform's `Headers`.
 
 import { memoized } from "../../config/runtime/memoized.ts";
 
@@ -7,7 +7,7 @@ export type HeaderLine = readonly [name: string, value: string];
 
 /**
  * Lower-cases a header name, and interns it by using it as a property key. V8 then compares names by address, which
- * matters because a request is searched for about thirty.
+ * matters because each request needs about thirty header look-ups.
  */
 const nameOf = memoized((name) => Object.keys({ [name.toLowerCase()]: true })[0] as string);
 

@@ -49,12 +49,12 @@ function instantOf(parts: Record<string, string>): EpochMillis | undefined {
   const written = part("year");
   const year = (parts.year ?? "").length === 4 ? written : written + (written >= FIRST_YEAR_OF_1900S ? 1900 : 2000);
   if (part("hour") > 23 || part("minute") > 59 || part("second") > 60) return undefined;
-  // A leap second counts as the second before it, because this clock has none.
+  // A leap second counts as the second before it, because JavaScript's time has none.
   const second = Math.min(part("second"), 59);
   const date = new Date(Date.UTC(2000, month, part("day"), part("hour"), part("minute"), second));
   // The year is set separately: `Date.UTC` adds 1900 to years below 100.
   date.setUTCFullYear(year, month, part("day"));
-  // An impossible date such as 31 November has become another day.
+  // Reject an impossible date such as 31 November, which `Date` has rolled over.
   if (date.getUTCDate() !== part("day") || date.getUTCMonth() !== month) return undefined;
   return epochMillis(date.getTime());
 }

@@ -6,7 +6,7 @@ import { groupsIn } from "../../config/runtime/http/tag-headers.ts";
 import { type Aliases, withoutAlias } from "../../config/runtime/url/host-aliases.ts";
 import type { HeadersList } from "./headers-list.ts";
 
-/** The most cache groups that one response may invalidate, because every entry is searched for each. */
+/** The maximum number of cache groups that one response may invalidate. Each costs a search of all entries. */
 export const INVALIDATED_GROUPS = 32;
 
 /** Safe methods in the IANA registry; all others are unsafe. */

@@ -6,11 +6,10 @@ import type { HeadersList } from "./headers-list.ts";
 
 const POLICIES = ["content-security-policy", "content-security-policy-report-only"];
 
-/** Whether the header `name` is a policy with a nonce. */
+/** Whether the header `name` is a Content-Security-Policy with a nonce. */
 export const isNoncePolicy = (headers: HeadersList, name: string): boolean =>
   POLICIES.includes(name) && /'nonce-/i.test(headers.get(name) ?? "");
 
-/** Whether a response has a Content-Security-Policy header with a nonce. */
 export const hasNonce = (headers: HeadersList): boolean => POLICIES.some((name) => isNoncePolicy(headers, name));
 
 /**

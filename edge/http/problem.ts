@@ -10,7 +10,7 @@ export interface Problem {
   readonly status: number;
   /** The error's code, in kebab case. It is stable, because scripts depend on it. */
   readonly code: string;
-  /** By default the title of the status. */
+  /** The error's title; by default the usual one for the status. */
   readonly title?: string | undefined;
   readonly detail: string;
   /**

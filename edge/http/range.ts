@@ -9,8 +9,8 @@ import { HeadersList } from "./headers-list.ts";
 import { parseHttpDate } from "./http-date.ts";
 
 /**
- * The most ranges in one request; zsync sends 20. A header with more is ignored: hundreds of small parts are a known
- * attack.
+ * The maximum number of ranges in one request; zsync sends 20. A header with more is ignored: hundreds of small parts
+ * are a known attack.
  */
 export const MAX_RANGES = 32;
 /** Ranges closer than this are sent as one: a part has about as much overhead (RFC 9110 section 15.3.7.2). */
@@ -55,7 +55,7 @@ export function selectRange(
   if (ifRange !== undefined && !isSameVersion(ifRange, stored.headers)) return WHOLE;
   const specs = rangeSpecs(rangeHeader);
   if (specs === undefined) return WHOLE;
-  // A suffix range of an empty body is satisfiable, but cannot be expressed in `Content-Range`.
+  // A suffix range of an empty body is satisfiable, but `Content-Range` cannot express it, so the range is ignored.
   if (length === 0 && specs.some((spec) => spec.kind === "suffix" && spec.wanted > 0)) return WHOLE;
   const satisfiable = specs.map((spec) => resolve(spec, length)).filter((range) => range !== undefined);
   if (satisfiable.length === 0) return UNSATISFIABLE;
@@ -71,7 +71,6 @@ export function selectRange(
 export function rangeSpecs(rangeHeader: string): readonly RangeSpec[] | undefined {
   const set = /^bytes=(.*)$/i.exec(rangeHeader)?.[1];
   if (set === undefined) return undefined;
-  // Empty members are skipped (section 5.6.1.2).
   const members = set
     .split(",")
     .map((member) => member.replace(/^[ \t]+|[ \t]+$/g, ""))

@@ -85,7 +85,7 @@ export interface Policy {
   /** Lower-case names of the headers that take precedence over `Cache-Control` for this cache, Meridian's own first. */
   readonly targets: readonly string[];
   readonly notModified: Route["notModified"];
-  /** How long anything is stored at most, from its receipt. */
+  /** The longest time that a response is stored after it was received. */
   readonly maxRetentionSeconds: Seconds;
   /**
    * The addresses of the route's other origins (`balance`, `replicas`, `backups`). A stored response is not reused
@@ -103,7 +103,6 @@ export const targetsOf = (route: Route): readonly string[] => [
   ...route.targets.map((name) => name.toLowerCase()),
 ];
 
-/** The settings of a route that affect storing and reusing. */
 export function policyOf(route: Route, maxRetentionSeconds: number): Policy {
   const known = policies.get(route);
   if (known !== undefined) return known;

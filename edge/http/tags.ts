@@ -7,8 +7,8 @@ import type { HeadersList } from "./headers-list.ts";
 import { OWN_TARGETED_HEADER } from "./targeted.ts";
 
 /**
- * The most tags that one response may have, as many as other CDNs accept. A response with more is not stored, because a
- * purge by a dropped tag would miss it.
+ * The maximum number of purge tags on one response, as many as other CDNs accept. A response with more is not stored,
+ * because a purge by a dropped tag would miss it.
  */
 export const MAX_TAGS = 1_000;
 

@@ -18,7 +18,7 @@ import { membersOf } from "./list.ts";
 
 /** Meridian's own header, the first of every target list (RFC 9213 section 2.2). */
 export const OWN_TARGETED_HEADER = "meridian-cdn-cache-control";
-/** The only target that is not in the syntax of Structured Fields. */
+/** The only targeted cache-control header that is not a Structured Field. */
 export const SURROGATE_HEADER = "surrogate-control";
 
 /** The directives that apply here, and whether they come from a header meant for CDNs only. */
@@ -80,7 +80,7 @@ function surrogateDirectives(value: string, headers: HeadersList): Directives | 
     .map(([directive]) => directive);
   const directives = parseCacheControl(ours.join(", "));
   if (directives.maxAge === undefined && !directives.noStore && !directives.private) return undefined;
-  // No standard lets this header override `private`, and neither does the CDN that made it popular.
+  // `private` in `Cache-Control` still applies: no standard lets `Surrogate-Control` override it.
   return { ...directives, private: directives.private || parseCacheControl(headers.get("cache-control")).private };
 }
 

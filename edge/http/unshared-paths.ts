@@ -11,7 +11,7 @@ const UNSHARED_NAMES = [
   "carts?|baskets?|checkouts?|orders?|wishlist|(?:my-?)?accounts?|profile|me|(?:wp-)?admin|ghost|dashboard",
   "o?auth2?|sessions?|(?:wp-)?log-?(?:in|out)|sign-?(?:in|out|up)|register|password|userinfo|captcha",
   "health(?:z|-?check)?|livez|readyz?|liveness|readiness|actuator|up|status|ping|metrics",
-  // Public keys: after a rotation, new tokens would be refused until the cached keys expire.
+  // Paths of public keys. If they were cached, new tokens would be refused after a key rotation.
   "jwks?|certs|keys|acme-challenge",
 ];
 const UNSHARED_PATH = new RegExp(`/_{0,2}(?:${UNSHARED_NAMES.join("|")})(?:[/._]|$)`, "i");

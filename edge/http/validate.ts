@@ -97,7 +97,8 @@ export function evaluateConditions(
   const tag = stored.headers.get("etag");
   const ifMatch = request.get("if-match");
   if (ifMatch !== undefined) {
-    // A range needs the same bytes. A whole response only needs the same version, in any encoding.
+    // For a range, `If-Match` must name exactly the stored bytes. For a whole response, the same version in any
+    // encoding will do.
     const isForPart = request.has("range") && plainMeta(stored.headers)?.encoding === undefined;
     const current = isForPart ? tag : unmarked(originTag(stored.headers) ?? "");
     if (!matches(ifMatch, current, equalsStrongly)) return "precondition-failed";

@@ -18,7 +18,7 @@ export type Vary =
   /** `Vary: *` or an invalid value: the response serves no other request. */
   | { readonly kind: "any" };
 
-/** Parses `Vary`. `*` anywhere in it means anything; so does an invalid name, which may hide a real one. */
+/** Parses `Vary`. The result is `any` if it lists `*`, or an invalid name, which may hide a real one. */
 export function varyOf(headers: HeadersList): Vary {
   const value = headers.get("vary");
   return value === undefined ? NO_VARY : parseVary(value);
@@ -48,7 +48,7 @@ export function variantKey(names: readonly string[], request: HeadersList): stri
   let key = "";
   for (const name of names) {
     const value = request.get(name) ?? (name === "accept-encoding" ? "" : undefined);
-    // A value cannot contain a line feed, so it cannot imitate another header.
+    // Line feeds separate the headers, because no value can contain one and so imitate another header.
     key += value === undefined ? `${name}\n` : `${name}:${inVariant(name, value)}\n`;
   }
   return key;
