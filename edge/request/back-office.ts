@@ -62,7 +62,8 @@ export function purgingRouteOf(completed: CompletedRequest, { config, place }: A
     if (match.when && !meets(match.when, { headers: request, country: place.country })) return false;
     const inOffice = { ...completed, route: office };
     const sender = senderKindOf(inOffice);
-    // On a route that caches, such as `/wiki/*`, anybody may read the pages, so only a definite login counts.
+    // On a route that caches, such as `/wiki/*`, anybody may read the pages, so only a sender with a definite login
+    // counts as an editor.
     if (mode === "cache" && sender !== "member") return false;
     return sender !== "guest" && (isLink || isEdit(inOffice));
   });

@@ -8,7 +8,9 @@ import type { Route } from "../../config/schema/schema.ts";
 import { HeadersList } from "../http/headers-list.ts";
 import { forwardedHeaders } from "./forwarded.ts";
 
-/** Two clients with nothing in common. The addresses are those for documentation (RFC 5737). */
+/**
+ * Two made-up clients with nothing in common, whose forwarded headers are compared. The addresses are from RFC 5737.
+ */
 const ONE = { address: "192.0.2.1", country: "DE", isMobile: "?0", proxy: "one", requestId: "1".repeat(32) };
 const OTHER = { address: "192.0.2.2", country: "JP", isMobile: "?1", proxy: "other", requestId: "2".repeat(32) };
 

@@ -45,6 +45,6 @@ export function clientOf(input: {
   return { address, scheme, cf: { country, continent, latitude, longitude, colo } };
 }
 
-/** A local client's address, for rules, own code and the origin alike: the one in `Meridian-From`, or else its own. */
+/** A client's address in the local run: the one in `Meridian-From`, or else the one that the front door asserts. */
 export const localAddress = (from = "", asserted = ""): string | undefined =>
   (parseIpAddress(from.trim()) ?? parseIpAddress(asserted))?.text;

@@ -9,7 +9,7 @@ import { cookieValue } from "./keyed-headers.ts";
 /** The parts of a request that a route's conditions test. */
 export interface ConditionSubject {
   readonly headers: HeadersList;
-  /** ISO 3166 code. */
+  /** The client's country, as an ISO 3166 code. */
   readonly country: string | undefined;
 }
 

@@ -30,7 +30,6 @@ export function isWrite({ method, request, status, response }: CompletedRequest)
   return status < 300 || !namesLogin(response.get("location") ?? "");
 }
 
-/** The path of an absolute or relative URL. */
 const pathOf = (url: string): string => url.replace(/^\w+:\/\/[^/?#]*|[?#].*/g, "");
 
 /**
@@ -85,8 +84,8 @@ export function isEdit(completed: CompletedRequest): boolean {
   const logsIn = set.some((cookie) => isLogin(cookie) && !cookie.isDeleted);
   if (isBackOffice(route)) {
     if (namesHeartbeat(url) || isLoggingIn(completed)) return false;
-    // An editor's cookie may be named like a guest's. But a guest who gets a session cookie, or the same form again, is
-    // logging in.
+    // A sender with only a guest's cookies may still be an editor. But if it gets a session cookie, or the same form
+    // again, it is logging in.
     const isFormAgain = status === 200 && pathOf(request.get("referer") ?? "") === pathOf(url);
     return sender !== "guest" || (request.has("cookie") && !logsIn && !isFormAgain);
   }

@@ -35,7 +35,6 @@ export interface ForwardInput {
   readonly requestId: string;
   /** The percentage of new traces that are sampled; 100 by default. */
   readonly tracedPercent?: number | undefined;
-  /** The `Host` for the origin. */
   readonly originHost: string;
   /** Meridian's member of CDN-Loop. */
   readonly loop: string;
@@ -46,7 +45,7 @@ export interface ForwardInput {
   readonly selecting?: readonly string[] | undefined;
   /** Whether the request is cached by its body, so that the fill must send `CONTENT_HEADERS` too. */
   readonly hasContent?: boolean | undefined;
-  /** "everything" treats the request like that of a bypass route; by default the route decides. */
+  /** Which headers to forward: "key" for a fill's, "everything" for all the client's. By default the route decides. */
   readonly extent?: "key" | "everything" | undefined;
 }
 
@@ -132,9 +131,9 @@ function allHeaders(input: ForwardInput): HeadersList {
   for (const [name, value] of withoutHopByHop(request)) {
     if (!SET_HERE.has(name) && !isClaim(name)) headers.append(name, value);
   }
-  // The runtime opens the next connection's handshake when it sees this value; no other upgrade is forwarded.
+  // `Upgrade: websocket` makes the runtime open a WebSocket to the origin. No other upgrade is forwarded.
   if (request.get("upgrade")?.trim().toLowerCase() === "websocket") headers.append("upgrade", "websocket");
-  // The response may be stored as the variant for these normalized values, so the origin must receive them too.
+  // The origin gets the same normalized header values that select the stored variant.
   for (const name of extent === undefined && route.mode === "cache" ? candidateNames(route) : []) {
     const value = selectingValue(request, name);
     if (value === undefined) headers.delete(name);

@@ -16,7 +16,6 @@ const DEFINITION = /^(?:query|fragment)\b[^{]*\{/;
 const LEADING_COMMENTS = /^\s*(?:#.*\s*)*/;
 const OF_OPERATION = /^(?:query|variables|operationName|extensions)(?:=|$)/;
 
-/** Whether a URL has a GraphQL query. */
 export function hasGraphqlQuery(url: string): boolean {
   if (!MAY_BE_QUERY.test(url)) return false;
   const parameters = new URL(url).searchParams;

@@ -14,8 +14,8 @@ import type { HeadersList } from "../http/headers-list.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 /**
- * The most WebSocket handshakes that an isolate tries for one cache key until a connection opens. The origin may render
- * a page for each.
+ * The maximum number of WebSocket handshakes that an isolate tries for one cache key until a connection opens. The
+ * origin may render a page for each.
  */
 export const HANDSHAKE_ATTEMPTS = 6;
 /** How many of a key's `HANDSHAKE_ATTEMPTS` one client may use, so that some remain for others. */
@@ -25,7 +25,7 @@ const KNOWN_SOCKET_MILLIS = 600_000;
 /** The number of cache keys whose handshakes an isolate remembers, each in up to 2 KiB. */
 export const HANDSHAKE_KEYS = 256;
 /**
- * The rate at which handshakes may begin to wait for an attempt in an isolate. With `handshakeWaitMillis`, it bounds
+ * A token bucket for the WebSocket handshakes that begin to wait in an isolate. With `handshakeWaitMillis`, it bounds
  * how many wait at once.
  */
 const WAITING_HANDSHAKES = { burst: 1_024, perSecond: 100 };
@@ -75,8 +75,8 @@ export function handshakeOf(key: string, url: string, headers: HeadersList, addr
 const isPage = (status: number): boolean => (status >= 200 && status < 300) || [301, 308, 404, 410].includes(status);
 
 /**
- * Whether earlier attempts rule out one for this handshake: the key's or the client's limit is reached, or an equal
- * handshake is among them.
+ * Whether earlier attempts keep this handshake from being sent: the limit for its cache key or client is reached, or an
+ * equal handshake is among them.
  */
 const leaveNone = (attempts: readonly HandshakeAttempt[], { client, form }: Handshake): boolean =>
   attempts.length >= HANDSHAKE_ATTEMPTS ||
@@ -88,7 +88,7 @@ export class Handshakes {
   readonly #keys = new Map<string, KeyState>();
   #waiting: Bucket | undefined;
 
-  /** Whether one more handshake may wait for an attempt. */
+  /** Whether one more handshake may wait for its turn to be sent to the origin. If so, it is counted. */
   mayWait(now: EpochMillis): boolean {
     const { kind, bucket } = takeFrom(this.#waiting, WAITING_HANDSHAKES, now);
     this.#waiting = bucket;

@@ -19,7 +19,7 @@ export interface ClientInfo {
 
 /** The client's request without the headers that the route removes. */
 export function withoutRemoved(headers: HeadersList, names: readonly string[]): HeadersList {
-  // A gateway such as PHP's reads `X_Market` as `X-Market`.
+  // Names with underscores are removed too, because gateways such as PHP's read `X_Market` as `X-Market`.
   return headers.only((name) => !names.includes(name) && !names.includes(asGatewaysRead(name)));
 }
 
@@ -29,7 +29,8 @@ export function withoutRemoved(headers: HeadersList, names: readonly string[]): 
 export function toOrigin(headers: HeadersList, rules: NonNullable<Actions["request"]>, client: ClientInfo): void {
   for (const [name, value] of Object.entries(rules.set ?? {})) {
     const text = typeof value === "string" ? value : client[value.client];
-    // Also removes other spellings by the client, which gateways in front of an origin would read as the same header.
+    // Also remove the client's other spellings, such as `X_Market` for `X-Market`: gateways read them as the same
+    // header.
     for (const [other] of [...headers]) if (readsAs(other, name.toLowerCase())) headers.delete(other);
     if (text !== undefined) headers.set(name, text);
   }
@@ -39,7 +40,6 @@ export function toOrigin(headers: HeadersList, rules: NonNullable<Actions["reque
   }
 }
 
-/** Applies the route's rules to a response's headers. */
 export function toClient(headers: HeadersList, rules: NonNullable<Actions["response"]>): void {
   for (const name of rules.remove ?? []) headers.delete(name.toLowerCase());
   for (const [name, value] of Object.entries(rules.set ?? {})) headers.set(name, value);

@@ -38,7 +38,10 @@ export function typeByName(url: string): string {
 /** Whether a value of `IMAGE_HEADER` in a request has a width. */
 export const hasWidth = (rendition: string): boolean => !rendition.startsWith(".");
 
-/** The width in an image's URL, rounded up to one of the route's; undefined if it has no positive number. */
+/**
+ * The width in an image's URL, rounded up to one of the route's `images.widths`; undefined if the URL has no positive
+ * width.
+ */
 export function widthIn(url: string, route: Route): number | undefined {
   if (route.images === undefined || !isImage(url, route)) return undefined;
   const [requestedWidth, { widths }] = [Number(WIDTH.exec(url)?.[1]), route.images];

@@ -54,7 +54,7 @@ export function isForOtherKeys(config: Config, { context }: TierRequest): boolea
   return isForStore(context) && !agrees(config, context);
 }
 
-/** The metadata that a shard sends with its response to a request that it has not declined. */
+/** Adds to a response's metadata whether this shard has the request's key rules. If not, it removes the grants. */
 export function metaForSender(config: Config, { context }: TierRequest, meta: ResponseMeta): ResponseMeta {
   // mutant: granted-under-other-key-rules
   if (!isForStore(context) && !agrees(config, context)) return { ...meta, ...NO_GRANTS };

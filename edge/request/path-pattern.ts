@@ -7,7 +7,7 @@ import { normalizePath } from "../route/match-route.ts";
 /** A redirect's or rewrite's rule, prepared once for its route. */
 export interface PathRule {
   readonly from: string;
-  /** The target, up to its `*` if it has one. */
+  /** The redirect's or rewrite's target, up to its `*` if it has one. */
   readonly to: string;
   /** The text after the target's `*`; undefined if it has no `*`. */
   readonly suffix: string | undefined;

@@ -33,7 +33,7 @@ export function isPlainHttp(
   return origin !== undefined && /^https:/i.test(origin.url) && origin.s3 === undefined;
 }
 
-/** Whether a certificate authority requests its token (RFC 8555 section 8.3). */
+/** Whether a request is a certificate authority's ACME HTTP challenge (RFC 8555 section 8.3). */
 export const isCertificateChallenge = (method: string, url: string): boolean =>
   (method === "GET" || method === "HEAD") && /^http:\/\/[^/]+\/\.well-known\/acme-challenge\/[\w-]+$/.test(url);
 

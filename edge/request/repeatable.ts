@@ -42,8 +42,8 @@ export function selectingIn(route: Route, response: HeadersList): string[] {
 }
 
 /**
- * Whether a refill may use a route without meeting its conditions. It may not if the origin gets every header, because
- * the response may depend on the header that has chosen the route.
+ * Whether a refill may use a route without meeting its `match.when`. Not under `forward: "all"`, because the response
+ * may depend on the header that has chosen the route.
  */
 export const isReachable = ({ match, forward }: Route): boolean => match.when === undefined || forward !== "all";
 
@@ -59,7 +59,8 @@ export function repeatableVariant(
   const selecting = selectingIn(route, response).filter((name) => name !== "cookie");
   // A refill cannot send this header, so it would fetch another variant, such as the page instead of a router's data.
   if (selecting.some((name) => !REPEATED.includes(name) && request.has(name))) return undefined;
-  // Text may be stored by encoding even if this response's `Vary` does not say so, because another response's did.
+  // A refill for text always repeats Accept-Encoding: another response's `Vary` may have made it select the URL's
+  // variants.
   const type = response.get("content-type");
   if (type === undefined || isCompressible(type)) selecting.push("accept-encoding");
   const names = REPEATED.filter((name) => selecting.includes(name));
@@ -89,7 +90,10 @@ export function headersToRepeat(variant: string): Record<string, string> {
   return headers;
 }
 
-/** Whether a response has begun to vary by a header that every browser sends, and that the variant does not record. */
+/**
+ * Whether a response has begun to vary by a header that every browser sends, and that the refill's recorded `variant`
+ * lacks.
+ */
 export const variesMore = (variant: string, route: Route, response: HeadersList): boolean =>
   selectingIn(route, response).some((name) => Object.hasOwn(USUAL, name) && !selects(variant, name));
 

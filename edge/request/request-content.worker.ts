@@ -31,8 +31,8 @@ export const KEYED_CONTENT_BYTES = 64 * KiB;
  */
 export const KEYED_CONTENT_MILLIS = 5_000;
 /**
- * The memory for all bodies that an isolate holds for cache keys: a thousand of 8 KiB. It counts towards the memory for
- * flights.
+ * The memory limit for all request bodies that an isolate holds to compute cache keys: a thousand of 8 KiB. It is part
+ * of the memory for flights.
  */
 const KEYED_CONTENTS_BYTES = 8 * MiB;
 /**
@@ -45,7 +45,6 @@ const memory = new MemoryPool(KEYED_CONTENTS_BYTES, millis(KEYED_CONTENT_HELD_MI
   flightMemory.hold(size),
 );
 
-/** The content of one client's request. */
 export class RequestContent {
   readonly #request: Request;
   /**

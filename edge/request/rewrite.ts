@@ -30,7 +30,7 @@ export function clientPath(route: Route, requested: string, named: string): stri
   const rule = rewriteOf(route, requested)?.rule;
   if (rule?.suffix === undefined) return named;
   const { to: folder, suffix } = rule;
-  // An origin that knows its public prefix has already put it into `named`.
+  // If `named` already has the prefix that clients use, the origin has mapped it back itself.
   const isPublic = rule.from.length > folder.length && named.startsWith(rule.from);
   if (isPublic || !named.startsWith(folder)) return named;
   const [file = ""] = named.split(/[?#]/, 1);

@@ -14,7 +14,7 @@ import type { HeadersList } from "../http/headers-list.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { clientPath } from "./rewrite.ts";
 
-/** One request to one origin. */
+/** The parts of a request to an origin that are needed to translate host names. */
 export interface NamedRequest {
   readonly config: Pick<Config, "aliases" | "origins" | "routes">;
   readonly route: Route;
@@ -28,7 +28,7 @@ export interface NamedRequest {
 
 /**
  * Rewrites `Origin` and `Referer` to the name that the origin expects, in an unsafe request or a WebSocket handshake
- * from a page of the site. The forwarded host gets that name too, because some servers compare them with it instead of
+ * from a page of the site. `X-Forwarded-Host` gets that name too, because some servers check against it instead of
  * `Host`.
  */
 export function presentAsSameOrigin(headers: HeadersList, { config, route, origin, site, method }: NamedRequest): void {
@@ -107,7 +107,7 @@ function originHosts({ config, route, site }: Pick<NamedRequest, "config" | "rou
     const origin = config.origins[name] as Origin;
     const { hostname, port } = new URL(origin.url);
     const seen = hostSeenBy(origin, site.host);
-    // nginx joins the name in `Host` with the port on which it listens.
+    // nginx builds its own URLs from the name in `Host` and the port on which it listens, so that pair counts too.
     const names = [withoutPort(seen), ...(THIS_MACHINE.includes(hostname) ? THIS_MACHINE : [hostname])];
     return [seen, ...names.map((each) => (port === "" ? each : `${each}:${port}`))];
   });
@@ -152,7 +152,7 @@ const PATTERNS: ReadonlyMap<string, RegExp> = new Map([
   ["location", /^()(.+)/],
   ["content-location", /^()(.+)/],
   ["refresh", /^([\d.]+[\s;,]+(?:url\s*=\s*)?["']?)([^"']+)/i],
-  // A quoted parameter may contain angle brackets.
+  // The first alternative skips quoted parameters, which may contain angle brackets.
   ["link", /"(?:[^"\\]|\\.)*"?|(<)([^<>]*)/g],
 ]);
 

@@ -16,7 +16,7 @@ const DATA_ENDING = /(?:(?<=\/)_(?:root)?)?\.data$|(?<=\/|\.html)__data\.json$/;
  * them.
  */
 const SELECTS_DATA = /^(?:_routes|_data|_rsc|x-sveltekit-[a-z-]+)(?:=|$)/;
-/** A parameter that selects one of a page's forms. */
+/** A query parameter by which a framework selects one of a page's forms, such as `?/save`. */
 const SELECTS_FORM = /^(?:index=?$|_action=|\/[^=/]+=?$)/;
 
 /**
@@ -60,7 +60,6 @@ function dataPathsOf(page: string): string[] {
 
 const stemOf = (path: string): string => path.replace(/\/$/, "");
 
-/** A URL's query with its "?"; empty if there is none. */
 const queryOf = (url: string): string => (url.includes("?") ? url.slice(url.indexOf("?")) : "");
 
 /** A URL without the parameters whose text, such as `a=1`, matches. */

@@ -24,8 +24,8 @@ import { EDGE_LIMITS } from "../limits.ts";
 import { clientHeadersOf } from "./client-headers.ts";
 
 /**
- * The most non-standard request headers by which `detectVary` may select the variants of one URL. Frameworks use up to
- * five.
+ * The maximum number of non-standard request headers by which `detectVary` may select the variants of one URL.
+ * Frameworks use up to five.
  */
 export const DETECTED_HEADERS = 8;
 
@@ -38,7 +38,9 @@ export interface Withheld {
   readonly learned: readonly string[];
   /** Headers that no fill may send. The whole request must go to the origin, and only its client gets the response. */
   readonly unlisted: readonly string[];
-  /** Headers for which fills always send Meridian's own value: only User-Agent. */
+  /**
+   * Headers in `Vary` for which the fill sent Meridian's own value instead of the client's. Only User-Agent can be one.
+   */
   readonly constant: readonly string[];
 }
 
