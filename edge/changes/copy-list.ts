@@ -23,8 +23,8 @@ const CHANGED_URLS = 1_024;
 export const NAMED_RECALLS = 16;
 
 /**
- * The changed URLs and groups whose copies must be recalled. `upTo`: the list's counter of grants and changes at the
- * time.
+ * The changed URLs and groups whose copies must be recalled. `upTo`: the last grant or change that this covers, by
+ * sequence number.
  */
 export interface Recall {
   readonly changed: Changed;
@@ -43,25 +43,25 @@ export class CopyList {
   readonly #limits: ListLimits;
   /** Counts grants and changes, to tell which came first. */
   #moment = 0;
-  /** By the hash of a URL or group, the moment of its latest grant. */
+  /** By the hash of a URL or group, the sequence number (`#moment`) of its latest grant. */
   readonly #granted = new Map<number, number>();
-  /** By the hash of a URL or group, the moment of its latest change that the hub has not recorded yet. */
+  /** By the hash of a URL or group, the sequence number of its latest change that the hub has not recorded yet. */
   readonly #owed = new Map<number, number>();
   /** The URLs and groups that have changed since the list became incomplete. For these, `#granted` is complete. */
   readonly #named = new Set<number>();
-  /** When URLs have last changed. */
+  /** By the hash of a URL, when it last changed. */
   readonly #changedAt = new Map<number, EpochMillis>();
 
   /**
-   * Whether a URL has just changed. It is then not copied: it will probably change again, and that would wait for
-   * edges.
+   * Whether a URL has just changed. Edges may then not copy it: it will probably change again, and that write would
+   * have to wait for a recall.
    */
   isJustChanged(url: string, now: EpochMillis): boolean {
     const changedAt = this.#changedAt.get(scopeHash("url", url));
     return changedAt !== undefined && Math.abs(now - changedAt) < SHARD_LIMITS.changedUncopiedMillis;
   }
 
-  /** `limits`: lower than usual in tests. */
+  /** Tests pass lower `limits`. */
   constructor(limits: Partial<ListLimits> = {}) {
     const { copiedUrls = SHARD_LIMITS.copiedUrls, changedUrls = CHANGED_URLS } = limits;
     this.#limits = { copiedUrls, changedUrls };

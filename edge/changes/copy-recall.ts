@@ -12,15 +12,15 @@ export interface RecallPorts {
   readonly copyList: CopyList;
   readonly now: () => EpochMillis;
   readonly after: After;
-  /** Rejects if the hub does not respond in time. */
+  /** Reports changed URLs and groups to the hub. Rejects if it does not respond in time. */
   readonly tellHub: (request: ChangedRequest) => Promise<ChangedResponse>;
 }
 
 export class CopyRecall {
   readonly #ports: RecallPorts;
-  /** The latest message, sent or not. */
+  /** The latest recall message to the hub, sent or not. */
   #latest: Promise<unknown> = Promise.resolve();
-  /** The message that has not been sent yet. */
+  /** The next recall message to the hub, which further changes share until it is sent. */
   #next: Promise<Millis | undefined> | undefined;
   #messages = 0;
 
@@ -64,8 +64,8 @@ export class CopyRecall {
 
   async #send(): Promise<Millis | undefined> {
     const { copyList, after, tellHub } = this.#ports;
-    // If another shard of the isolate has sent the changes, an empty recall is sent: only the hub knows how long to
-    // wait.
+    // Another shard of the isolate may have sent the changes already. An empty recall is then sent, to learn how long
+    // edges may still use their copies.
     const recall = copyList.owed ?? { changed: [], upTo: 0 };
     const scopes = recall.changed === "everything" ? undefined : recall.changed;
     const response = await tellHub({ v: 1, scopes }).catch(() => undefined);

@@ -25,9 +25,9 @@ import {
   reportChange,
 } from "./report-change.ts";
 
-/** How an edge sends reports and probes for a request that has made a change. */
+/** The ports by which an edge reports a change to shards, and probes regions. */
 export interface ReportPorts extends ProbePorts {
-  /** Never rejects. */
+  /** Reports a change to a shard. Never rejects. */
   sendReport(to: ShardId, report: ChangeReport): Promise<ReportOutcome>;
 }
 
@@ -35,7 +35,7 @@ export interface ReportPorts extends ProbePorts {
 export interface ChangingEdge<Ports> {
   readonly now: () => EpochMillis;
   readonly regions: KnownRegions;
-  /** Never rejects. */
+  /** Drops the edge's copies of what changed. Never rejects. */
   forgetCopies(admitted: Admitted, change: Change, ports: Ports): Promise<void>;
 }
 
@@ -139,7 +139,8 @@ export async function afterInvalidation<Ports extends ReportPorts>(
   // mutant: passed-changes-unreported, with undefined
   const change = extentOf(method, admitted.route) && changeOf(method, admitted.url, response, admitted.config, headers);
   const stored = { url: keyOfAdmitted(admitted, headers).url, regions: meta?.keptIn ?? [] };
-  // "region" is enough: on an `everywhere` route, the tier that contacted the origin has submitted the purge.
+  // The extent "region" is enough: with `invalidation: "everywhere"`, the tier that contacted the origin has submitted
+  // the purge.
   const failure = change && (await invalidate(serving, { change, extent: "region", stored }, edge, ports));
   const detail = (await purgeAnnounced(serving, response, edge, ports)) ?? failure;
   if (detail === undefined || meta === undefined) return response;

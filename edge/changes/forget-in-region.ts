@@ -17,10 +17,13 @@ export interface Notified {
 
 export interface RegionShards {
   readonly ring: Pick<OwnRing, "shards" | "isChanging">;
-  /** `refresh` fetches the ring from the hub, unless a lease of any kind has just brought it. */
+  /**
+   * `refresh` fetches the ring from the hub, unless a lease has just brought it. `syncAge`: the age of the hub's last
+   * response.
+   */
   readonly purgeState: { refresh(): Promise<unknown>; readonly syncAge: Millis };
   readonly after: After;
-  /** Notifies shards by index, the own one included. Never rejects. */
+  /** Notifies the shards with these indexes of a change, including this one. Never rejects. */
   readonly notify: (shards: readonly number[], change: ShardChange) => Promise<Notified>;
 }
 

@@ -60,7 +60,7 @@ export const changeTo = (url: string): Change => ({ urls: [url], site: `${new UR
 
 /**
  * Whether a change invalidates a response by one of its groups. Only `Cache-Groups` makes it a member (RFC 9875 section
- * 2): other tags of the same name do not, and the disk cache relies on that. URLs are looked up directly in the store.
+ * 2): other tags of the same name do not, and the disk cache relies on that. The change's URLs are not checked here.
  */
 export const matchesGroup = ({ site, groups }: Change, { target, response }: Entry): boolean =>
   groups.length > 0 &&
@@ -85,12 +85,12 @@ export type HandedOver = OwedResponse["state"] | "failed";
 export type ChangeExtent = Exclude<Route["invalidation"], "never" | "site">;
 
 /**
- * How far a successful request of this method is reported as a change; undefined if the route says that it invalidates
- * nothing.
+ * Whether this method's changes apply in the client's regions or everywhere; undefined if the route says that it
+ * invalidates nothing.
  */
 export function extentOf(method: string, { invalidation, safePost }: Route): ChangeExtent | undefined {
   if (invalidation === "never" || (method === "POST" && safePost === "always")) return undefined;
-  // The purge of the site's pages is a message of its own (edge-change.ts).
+  // "site" counts as "region" here, because the edge purges the site's pages separately (edge-change.ts).
   return invalidation === "site" ? "region" : invalidation;
 }
 
@@ -118,7 +118,7 @@ export interface ChangeReport extends Change {
    */
   readonly unshield?: true | undefined;
   /**
-   * The mark that the region returned for `unshield`. Sending it back says that the shields have applied the change.
+   * The counter that the region returned for `unshield`. Sending it back says that the shields have applied the change.
    */
   readonly reshield?: ChangeCount | undefined;
 }
@@ -155,7 +155,7 @@ export interface ChangeReply {
   readonly edges?: EdgesBefore;
 }
 
-/** A message to the hub that has not been sent yet. */
+/** Changes that wait to be sent to the hub in one message. */
 interface Batch {
   scopes: readonly Scope[];
   readonly outcome: Promise<HandedOver>;
@@ -178,8 +178,8 @@ export class Changes {
   /** Applies an edge's report of a change, including `unshield` and `reshield`. Never rejects. */
   async take({ unshield, reshield, ...report }: Omit<ChangeReport, "v">): Promise<Omit<ChangeReply, "v">> {
     const { unshielding } = this.#ports;
-    // If the hub has lost its list of unshielded URLs, a shard may have refetched the old response, so the change is
-    // applied again.
+    // `reshield` ends here, unless the hub has lost its list of unshielded URLs. A shard may then have refetched the
+    // old response, so the change is applied again.
     if (reshield !== undefined && (await unshielding?.end(reshield))) return {};
     if (unshield === undefined || unshielding === undefined) return { failure: await this.apply(report) };
     const { mark, isInForce } = await unshielding.begin(report.urls);
@@ -215,7 +215,10 @@ export class Changes {
     return FAILURE_WORDS[outcome === "accepted" && notified === "failed" ? "deferred" : outcome];
   }
 
-  /** One message of a kind is under way at a time, and later changes share the next, so clients cannot overload the hub. */
+  /**
+   * Sends a change to the hub. Only one message per route and `kind` is in progress, and later changes share the next,
+   * so clients cannot overload the hub.
+   */
   #handOver(changed: readonly Scope[], kind: Omit<OwedChange, "v" | "scopes">): Promise<HandedOver> {
     const key = JSON.stringify([kind.by, kind.extent, kind.missed, kind.isAnnounced]);
     const batch = this.#unsent.get(key) ?? this.#begin(key, kind);

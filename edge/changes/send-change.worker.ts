@@ -41,14 +41,14 @@ export async function notifyShards(
 
 /** Hands changes to the region's hub, which makes them a purge. */
 export async function submitOwed({ env, region, after }: ShardSender, owed: OwedChange): Promise<HandedOver> {
-  // A hub of release 0.4.0 reads this as an ordinary purge, and responds with its receipt.
+  // The extra fields let a hub of release 0.4.0 read this as an ordinary purge.
   const message = { ...owed, severity: "hard", wait: "accepted", timeoutSeconds: 0 };
   try {
     const call = { path: "/purges", message, timeoutMillis: SHARD_LIMITS.invalidationTimeoutMillis, after };
     const { state } = await callNode<OwedResponse>(nodesOf(env).hub(region), call);
     return state === "deferred" ? state : "accepted";
   } catch {
-    // An unreachable hub is an expected state; the response reports it.
+    // Not thrown: the client's `Cache-Status` reports an unreachable hub.
     return "failed";
   }
 }

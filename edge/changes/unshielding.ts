@@ -14,8 +14,8 @@ import type {
 } from "../../control-plane/purge/wire.ts";
 
 /**
- * How many changes a shard may unshield; further POSTs wait for the shields. Each change costs the hub two rows, and
- * two messages to each lease holder.
+ * The rate at which a shard may unshield changed URLs. Beyond it, writes wait until the shields are notified. Each
+ * change costs the hub two rows, and two messages to each lease holder.
  */
 export const UNSHIELD_RATE = { burst: 20, perSecond: 10 } as const;
 
