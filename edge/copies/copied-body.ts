@@ -20,8 +20,8 @@ const NO_BYTES = new Uint8Array();
 const isShort = (byteLength: number): boolean => byteLength <= COPY_READ_BYTES;
 
 /**
- * The body for the client. `keep` gets its bytes once all have arrived, which never happens if its length is unknown or
- * memory is short. Undefined if a short body has failed.
+ * Returns the body for the client, and passes its complete bytes to `keep`, unless its length is unknown or memory is
+ * short. Undefined if a short body has failed.
  */
 export async function copiedBody(body: Body, holder: Holder, keep: Keep): Promise<Body | undefined> {
   if (body.kind === "bytes") keep(body.bytes);
@@ -48,7 +48,7 @@ export async function copiedBody(body: Body, holder: Holder, keep: Keep): Promis
 export const hasRoomFor = (bytes: Uint8Array, now: Holder["now"]): boolean =>
   isShort(bytes.byteLength) || bodyMemory.hasRoom(bytes, now());
 
-/** Counts a copy's bytes while the edge waits for its shard to confirm it. */
+/** Reserves memory for a long copy while the edge waits for its shard to confirm it. */
 export const whileConfirming = (bytes: Uint8Array, holder: Holder): Reservation<unknown> | undefined =>
   isShort(bytes.byteLength) ? undefined : bodyMemory.reserveFor(bytes, undefined, holder);
 

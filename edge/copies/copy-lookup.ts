@@ -12,14 +12,14 @@ import type { Copy, CopyPorts, CopyRequest } from "./copy.ts";
 import type { EdgeCache, FoundCopy } from "./edge-cache.ts";
 
 export interface LookupPorts extends CopyPorts {
-  /** A copy must not be served unless its shard confirms it. */
+  /** Whether this request may get a copy only after its shard has confirmed it. */
   readonly mustConfirm: boolean;
 }
 
 /** What one request to a shard says about the edge's lease and copy, and the handler for the reply. */
 export interface CopyExchange {
   readonly context: Pick<RequestContext, "lease" | "has">;
-  /** See `EdgeCache.take`. */
+  /** Processes the shard's reply (`EdgeCache.take`). */
   readonly take: (reply: Reply) => Promise<Content | Referral | undefined>;
 }
 
@@ -50,12 +50,15 @@ export class CopyLookup {
     const store = this.#held && this.#leaseStore();
     if (store === undefined) return stored && this.#serveFrom(stored);
     await cache.leases.read({ admitted: request.serving.admitted, region: request.region }, store);
-    // The copy may have expired or been dropped meanwhile.
+    // Look the copy up again: it may have expired or been dropped meanwhile.
     const found = this.#keep(cache.inMemory(request, this.#ports));
     return found && this.#serveFrom({ ...found, from: stored?.from ?? found.from });
   }
 
-  /** Counts the held copy's memory during calls to shards, until the reservation is ended. */
+  /**
+   * Reserves memory for the copy that was found, while a shard is called to confirm it. The caller ends the
+   * reservation.
+   */
   hold(): Reservation<unknown> | undefined {
     return this.#held && whileConfirming(this.#held.body, { now: this.#now, waitUntil: this.#ports.waitUntil });
   }
@@ -74,14 +77,14 @@ export class CopyLookup {
     };
   }
 
-  /** Holds a copy, if there is room for its body. */
+  /** Remembers a found copy for confirmation by its shard; undefined if memory for its body is short. */
   #keep(found: FoundCopy | undefined): FoundCopy | undefined {
     const usable = found && hasRoomFor(found.copy.body, this.#now) ? found : undefined;
     this.#held = usable?.copy;
     return usable;
   }
 
-  /** The store, if it may have a better lease than this isolate. */
+  /** The data centre's store, if it may have a better lease than this isolate. */
   #leaseStore(): DataCentreStore | undefined {
     const { serving, region } = this.#request;
     const isWanted = !this.#ports.mustConfirm && this.#cache.leases.of(region).wantsShared(serving.admitted.route);

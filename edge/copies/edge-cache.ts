@@ -81,12 +81,12 @@ export class EdgeCache {
     this.#now = now;
   }
 
-  /** The memory of its copies, and about that of the URLs which it remembers. */
+  /** The approximate memory of the copies and the remembered URLs. */
   get bytes(): number {
     return this.#copies.held.bytes + 64 * (this.#unstored.size + this.#changedAt.size);
   }
 
-  /** The copy for a request in memory. */
+  /** The copy in memory that suits a request. */
   inMemory(request: CopyRequest, ports: CopyPorts): FoundCopy | undefined {
     const { region, key } = request;
     const names = this.#copies.varyOf(region, key);

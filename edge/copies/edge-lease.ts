@@ -54,7 +54,6 @@ export class EdgeLease {
   #requestedAt = epochMillis(0);
   /** When the data centre's lease was last read. */
   #readAt = epochMillis(0);
-  /** The latest long lease. */
   #long: LongLease | undefined;
   /** When `endLong` was last called. Long leases that were requested before that are void. */
   #endedAt = epochMillis(0);
@@ -74,8 +73,8 @@ export class EdgeLease {
   }
 
   /**
-   * Whether a hit should renew the lease: there is no recent long lease, and the last request is at least half a short
-   * lease ago.
+   * Whether a hit should renew the lease: there is no recent long lease, and half a short lease has passed since the
+   * last lease request.
    */
   isDue(route: Leasing): boolean {
     const isRecent = this.#isValid(this.#longFor(route)) && !this.#isOld;
@@ -107,8 +106,8 @@ export class EdgeLease {
    * Accepts the lease in the response to a request that was sent at `requestedAt`. Undefined if the lease is unusable.
    */
   take(grant: LeaseGrant, requestedAt: EpochMillis): LeaseState | undefined {
-    // The grant omits the purges and changes that this edge knew at the request, and those may have been replaced
-    // since.
+    // A grant omits the purges and changes that this edge knew when it sent the request. It is unusable if the edge has
+    // lost them since.
     if (!this.#learn(grant)) return undefined;
     // mutant: edge-lease-from-the-response, with addMillis(this.#now(), grant.validFor)
     const until = addMillis(requestedAt, grant.validFor);
@@ -192,7 +191,7 @@ export class EdgeLease {
     return this.#long !== undefined && this.#now() - this.#long.requestedAt >= RECENT_LEASE_MILLIS;
   }
 
-  /** The part of the long lease that a route may use. */
+  /** The long lease, shortened to the route's `edgeLeaseSeconds`. */
   #longFor(route: Leasing): Lease | undefined {
     const wanted = this.#long && longLeaseOf(route);
     if (this.#long === undefined || wanted === undefined) return undefined;

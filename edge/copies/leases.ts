@@ -19,8 +19,8 @@ import type { CopyPorts } from "./copy.ts";
 import { EdgeLease, RECENT_LEASE_MILLIS, type SharedLease } from "./edge-lease.ts";
 
 /**
- * For how many pairs of host and region the last write to the store is remembered. A forgotten pair costs one more
- * write.
+ * The number of host and region pairs whose last lease write to the data centre's store is remembered. A forgotten pair
+ * costs one more write.
  */
 const WRITTEN_LEASES = 256;
 
@@ -42,7 +42,7 @@ interface Written {
 export class Leases {
   readonly #now: () => EpochMillis;
   readonly #leases = new Map<RegionId, EdgeLease>();
-  /** By host and region, because each host has its own store. */
+  /** The last write of a lease to the data centre's store, by host and region, because each host has its own store. */
   readonly #written = new Map<string, Written>();
 
   constructor(now: () => EpochMillis) {
@@ -87,7 +87,7 @@ export class Leases {
   /** Whether to write a lease to the store: at once if its purges or changes are new, and otherwise once a second. */
   #isWorthWriting(leaseKey: LeaseKey, { at, version }: Written): boolean {
     const last = this.#written.get(storeOf(leaseKey));
-    // An instant after now is from a clock that has been set back.
+    // A last write in the future means that the clock was set back, so write again.
     if (last === undefined || last.at > this.#now()) return true;
     return at >= last.at + (version === last.version ? RECENT_LEASE_MILLIS : 0);
   }
