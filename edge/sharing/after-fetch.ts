@@ -30,7 +30,10 @@ export const WIDENED_RANGE = "widened-range";
 
 /** The request that got an error which others may share. */
 export interface ErrorMadeFor extends MadeFor {
-  /** Its client's address, if the origin has seen that (`forward: "all"`) and may have refused only this client. */
+  /**
+   * The address of the client that got the error, if the origin saw it (`forward: "all"`) and may have refused only
+   * this client.
+   */
   readonly sender?: string | undefined;
 }
 
@@ -57,7 +60,7 @@ export interface Waiter extends Visit {
   readonly isWhole: boolean;
   /** What the response shows about sharing its URL with this visitor. */
   readonly shareability: Shareability["kind"];
-  /** The address of the client whose fill got the last error that this request declined to share. */
+  /** The client address for which an earlier fill failed, if this request retried instead of taking that error. */
   readonly failedFor: string | undefined;
   /**
    * The request is a shard's fill at a shield, and that shard will discard a response that differs from what its
@@ -104,7 +107,7 @@ export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, 
     const sharing = decide(known, waiter, undefined, now);
     return sharing.kind === "private" && !isLikeFill ? sharing : afterSharedError(waiter, response, madeFor);
   }
-  // A cacheable response to a HEAD or a range is not stored, but a fill is still the right way to get it.
+  // A cacheable response to a HEAD or a range is not stored, but a fill is still the right way to fetch it.
   const isCacheable = vary === undefined && !isDisagreement(reason) && waiter.shareability === "shareable";
   const isCleared = uncleared(known, visitor, response, now).length === 0 && mayServeOthers(response, visitor);
   const fillSuffices = response.status === 416 || (isCacheable && (isLikeFill || isCleared));
@@ -154,7 +157,7 @@ function afterSharedError(waiter: Waiter, error: Head, madeFor: ErrorMadeFor): A
   return TAKE;
 }
 
-/** How a request continues that cannot have the fill's response. */
+/** What a waiting request does next if it may not take the fill's response. */
 function insteadOfResponse(
   { visitor, request, waits, isLeader, shareability, discardsDifferent }: Waiter,
   { response, vary, reason }: Unstored,
@@ -164,8 +167,8 @@ function insteadOfResponse(
   if (differs && !isLeader && discardsDifferent) return { kind: "take-header" };
   // With `Vary: X-Tenant`, the response was the leader's own. This request may have no X-Tenant, and can then share.
   if (vary !== undefined) return { kind: "retry", learned: vary };
-  // After a differing response, shards' fills at a shield share one more fill: the page may just have changed. After an
-  // error, so do requests that equal a fill, to spare the failing origin.
+  // Two kinds of waiting requests share one more fill. Shards' fills at a shield do after an unexpected response,
+  // because the page may just have changed. Requests that equal a fill do after an error, to spare the origin.
   const isOwnError = isOriginError(response.status) && isLikeFill;
   const sharesAgain = (visitor.isFill && waits.length === 0) || (isOwnError && mayWaitFor(waits, "fill"));
   if (differs && sharesAgain) return DECIDE_AGAIN;
@@ -191,7 +194,7 @@ export function isForFollowers(
   // mutant: own-responses-shared
   if (!isSharedFill || !shared) return false;
   const sender = madeFor?.sender;
-  // Until a second address has got the error, the origin may have refused only this one.
+  // Do not share an error until a second client address has got it: the origin may have refused only this client.
   // mutant: one-clients-error-shared-at-the-edge
   if (sender !== undefined && (failedFor ?? sender) === sender) return false;
   return !isFirstError;

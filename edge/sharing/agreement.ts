@@ -56,7 +56,9 @@ export function evaluateFill(
   return verdicts.includes("same") ? "same" : verdicts.includes("unknown") ? "unknown" : "different";
 }
 
-/** Whether the fill has no ETag, or another than its scout. A scout that has lost its ETag in a purge shows nothing. */
+/**
+ * Whether the fill has no ETag, or another than its scout's. If a purge has erased the scout's ETag, any ETag passes.
+ */
 const mayDiffer = (fill: ResponseOutline, scout: ResponseOutline): boolean =>
   fill.etag === undefined || (scout.etag !== undefined && !equalsWeakly(fill.etag, scout.etag));
 

@@ -4,12 +4,12 @@
 import type { ByteSource } from "../body/source.ts";
 import type { HeadersList } from "../http/headers-list.ts";
 
-/** Takes a body in one encoding, chunk by chunk. It never throws. */
+/** Computes the digest of one body, chunk by chunk. Never throws. */
 export interface Digester {
   write(chunk: Uint8Array): void;
   /** Writes the chunk `last`, and returns the digest; undefined if the body is too large or cannot be decoded. */
   end(last?: Uint8Array): string | undefined;
-  /** Frees its memory without a digest. */
+  /** Abandons the digest, and frees the buffered bytes. */
   cancel(): void;
 }
 

@@ -14,14 +14,14 @@ import type { BeginDigest, Digester } from "./content.ts";
 
 /** The longest encoded body that is digested. Its decoded size is limited like that of a cache entry. */
 export const ENCODED_BYTES = 2 * MiB;
-/** The most frames of a zstd body that is digested. Each needs a new decoder, and may have only eight bytes. */
+/** The maximum number of zstd frames in a digested body. Each needs a new decoder, yet may be only eight bytes long. */
 export const DIGESTED_FRAMES = 4_096;
 /** A skippable frame without data (RFC 8878 section 3.1.2). */
 const EMPTY_FRAME = Uint8Array.of(0x50, 0x2a, 0x4d, 0x18, 0, 0, 0, 0);
 /** How many base64url characters of a digest are kept: 132 bits. */
 const DIGEST_CHARACTERS = 22;
 
-/** Returns the content in parts. Throws if the bytes are not in its encoding, or decode to more than an entry. */
+/** Decompresses a body into parts. Throws if the bytes are invalid, or the result is larger than a cache entry. */
 type Decoder = (encoded: Uint8Array) => Iterable<Uint8Array>;
 
 const BOUNDED = { maxOutputLength: EDGE_LIMITS.entryBytes } as const;

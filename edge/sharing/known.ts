@@ -31,7 +31,10 @@ import type { HitForPass } from "./hit-for-pass.ts";
 import type { Unconfirmed } from "./one-off.ts";
 import type { Disagreement } from "./reasons.ts";
 
-/** The states of the diagram. `scout` is the visitor's response that a fill has to match. */
+/**
+ * Whether a URL's fills can be shared, as a state of the diagram in this file's header. `scout` is the visitor's
+ * response that a fill has to match.
+ */
 export type Fills =
   | { readonly kind: "unknown" }
   /**
@@ -66,9 +69,9 @@ export interface Known {
   readonly markers: readonly HitForPass[];
   /** How many more fills may be sent in the background, with no visitor waiting for them. */
   readonly spareFills: number;
-  /** A spare fill should follow the next cacheable response. */
+  /** A background fill should follow the next cacheable response. */
   readonly isFillDue: boolean;
-  /** The URL has had a hit since its last spare fill, so it is worth another after a purge. */
+  /** The URL has had a hit since its last background fill, so it is worth another after a purge. */
   readonly hasHit: boolean;
   /** How many cacheable responses in a row were not shared. When this reaches `retryAfter`, a fill is tried again. */
   readonly passed: number;
@@ -77,16 +80,16 @@ export interface Known {
   readonly limitEndsAt?: EpochMillis | undefined;
   /** Hashes of the last two addresses whose own requests got a 429, since the origin last served anybody. */
   readonly limitedClients?: readonly string[] | undefined;
-  /** When the last spare fill was sent. */
+  /** When the last background fill was sent. */
   readonly triedAt: EpochMillis;
 }
 
 /** How many background fills a new URL may have: the first, and one retry. */
 export const SPARE_FILLS = 2;
 /**
- * How many visitors pass before a fill is retried for a URL that gets none, because its fills were refused or all its
- * visitors have uncleared cookies. Five minutes must have passed too. The next retry comes after 1,000 visitors, and so
- * on.
+ * How many visitors go to the origin before a fill is retried for a URL that stays uncached, because its fills were
+ * refused or all its visitors have uncleared cookies. Five minutes must have passed too. The next retry comes after
+ * 1,000 visitors, and so on.
  */
 export const RETRY_VISITORS = 100;
 export const RETRY_MILLIS = 300_000;

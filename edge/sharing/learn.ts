@@ -40,7 +40,10 @@ import { headOf } from "./suitability.ts";
 import { CROSS_ORIGIN, isCookie } from "./traits.ts";
 import type { VisitorInfo } from "./visitor.ts";
 
-/** The most visitors' responses that wait to be compared with a fill. It takes this many to clear a suspect trait. */
+/**
+ * The maximum number of visitors' responses that wait to be compared with a fill. Clearing a trait that has changed the
+ * page takes this many.
+ */
 const MAX_SAMPLES = 10;
 /** How long fills pause after a second 429 without `Retry-After`. Most rate limits count by the minute. */
 const LIMITED_MILLIS = 60_000;
@@ -64,7 +67,10 @@ export type Observation =
       readonly blamed: readonly HashedTrait[];
       readonly sentAt: EpochMillis;
     }
-  /** The origin has responded to a visitor's own request with an error. For a 429, with the hash of its address. */
+  /**
+   * The origin has responded to a visitor's own request with an error. `limitedClient`, for a 429: the hash of the
+   * visitor's address.
+   */
   | { readonly kind: "error"; readonly limitedClient?: string | undefined }
   /** A visitor was sent to the origin as private. */
   | ({ readonly kind: "passed" } & Passed)
@@ -76,7 +82,7 @@ export type Observation =
   | { readonly kind: "hit" }
   /** A spare fill is sent: one in the background, for which no visitor waits. */
   | { readonly kind: "spare-fill" }
-  /** A spare fill found no free connection, so the origin never got it. */
+  /** A background fill found no free connection, so the origin never got it. */
   | { readonly kind: "spare-fill-unsent" }
   /**
    * A response can be shared with all visitors. This is observed when its headers arrive (`isArriving`), and again with
@@ -89,7 +95,7 @@ export type Observation =
       readonly isLongPoll: boolean;
       readonly isArriving?: true | undefined;
     }
-  /** A fill has brought a response that may be a one-off, or has shown that the URL has none (one-off.ts). */
+  /** A fill's response may be a one-off, because the origin has not confirmed it yet (one-off.ts). */
   | { readonly kind: "unconfirmed"; readonly fill: Unconfirmed }
   | { readonly kind: "confirmed" }
   /** A fill's response is unlike what visitors got. Without `outline`, it is private. */
@@ -144,7 +150,8 @@ export function learn(known: Known, observation: Observation, now: EpochMillis):
     case "refused":
       return "scout" in fills ? withFills(known, refused(fills.scout, observation.reason)) : known;
     case "saved":
-      // As after a refresh, traits stay cleared unless the next fill brings new content. Private pages stay private.
+      // After an editor's save, traits stay cleared unless the next fill brings new content. Private pages stay
+      // private.
       return { ...afterPurge(known), comparisons, markers };
     case "purged":
       return afterPurge(known);
@@ -156,7 +163,7 @@ type Observed<Kind extends Observation["kind"]> = Extract<Observation, { readonl
 const UNKNOWN: Fills = { kind: "unknown" };
 const refused = (scout: ResponseOutline, reason: Disagreement): Fills => ({ kind: "refused", scout, reason });
 
-/** Changes the state of the fills. A background fill is due when it becomes `scouted`, if the URL has one left. */
+/** Sets `fills`. The state `scouted` makes a background fill due, if `spareFills` allows one. */
 const withFills = (known: Known, fills: Fills): Known =>
   fills === known.fills ? known : { ...known, fills, isFillDue: fills.kind === "scouted" && known.spareFills > 0 };
 
@@ -167,7 +174,7 @@ function afterCacheable(known: Known, observed: Observed<"cacheable">, now: Epoc
   const counted = { ...known, markers: unmarked(known.markers, visitor, isLikeGuest), passed: known.passed + 1 };
   const cookies = visitor.traits.filter(isCookie).map(({ name }) => name);
   const scouted = { kind: "scouted", scout: outline, cookies } as const;
-  // Only another guest can show whether fills still differ from guests.
+  // If fills were refused for differing from a guest's response, only another guest's response may cause a retry.
   const mayRetry = fills.kind !== "refused" || outline.isGuests === true || fills.scout.isGuests !== true;
   if (mayRetry && counted.passed >= retryAfter && now - known.triedAt >= RETRY_MILLIS) {
     const isStuck = fills.kind === "refused" || fills.kind === "doubted";

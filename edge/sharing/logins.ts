@@ -24,11 +24,11 @@ import type { RequestContext } from "../tier/wire.ts";
 const MAX_NAMES = 256;
 const MAX_VALUES = 4_096;
 const LOGIN_KNOWN_MILLIS = 86_400_000;
-/** The most cookies that are examined in one request or response. */
+/** The maximum number of cookies that are examined in one request or response. */
 const MAX_COOKIES = 32;
 /**
- * Once this many addresses have sent or received a cookie value, forms stop marking it as a login. One phone may have a
- * few addresses a day.
+ * Once this many addresses have sent or received a cookie value, a POST with it no longer marks it as a login. One
+ * phone may have a few addresses a day.
  */
 export const COMMON_VALUE_CLIENTS = 8;
 
@@ -56,7 +56,10 @@ export class KnownLogins {
   readonly #names = new Map<string, Remembered & { readonly status: CookieStatus }>();
   readonly #values = new Map<string, Remembered & { readonly clients: readonly number[] }>();
 
-  /** Learns from a request. `response` is absent if it has failed: the origin may still have carried it out. */
+  /**
+   * Learns login cookies from a request and its response. `response` is absent if the request failed: the origin may
+   * still have carried it out.
+   */
   learn(
     site: Site,
     request: { readonly method: string; readonly headers: HeadersList },

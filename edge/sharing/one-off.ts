@@ -22,7 +22,7 @@ export interface Unconfirmed {
   readonly tag: string | undefined;
   readonly requestAt: EpochMillis;
   readonly responseAt: EpochMillis;
-  /** Two fills in a row were new, and none has been confirmed since. */
+  /** Two fills in a row each brought a new version, and the origin has confirmed none since. */
   readonly keepsChanging?: boolean;
 }
 

@@ -37,8 +37,8 @@ export function guessFrom(
     return { ...NOTHING_KNOWN, fills: { kind: "scouted", scout: path.outline } };
   }
   if (path.kind !== "private" || path.urls < PRIVATE_URLS_OF_PATH) return NOTHING_KNOWN;
-  // This may be a crawler with cookies, which would skip the limiter as a private request (limited.ts). As a scout, it
-  // waits there.
+  // Predict nothing for what may be a crawler with cookies. As a private request it would skip the origin's limiter
+  // (limited.ts); as a scout it waits there.
   if (path.isHtml && hasOwnCookie && headers.get("sec-fetch-site") !== "same-origin") return NOTHING_KNOWN;
   const { reason, at, isHtml } = path;
   return {

@@ -28,9 +28,9 @@ import type { VisitorInfo } from "./visitor.ts";
 export const PREDICTOR_BYTES = 4 * MiB;
 /** A URL of which nothing was observed for this long is new again. */
 const KNOWN_MILLIS = 86_400_000;
-/** The most variants that are remembered of one key: as many as the store keeps. */
+/** The maximum number of variants remembered for one cache key: as many as a shard stores. */
 const MAX_VARIANTS = 32;
-/** The overhead of one item, including its place in the LRU. */
+/** The memory overhead of one `Item`, including its place in the LRU. */
 const ITEM_BYTES = 400;
 
 export interface Predicted extends Pick<CacheKey, "key" | "url"> {
@@ -110,7 +110,8 @@ export class Predictor {
     const id = idOf(request, present);
     const earlier = this.#items.get(id);
     const item = withVary(earlier, request.route, evidence?.vary);
-    // A marker that was only guessed from the path is not recorded, so a URL that does repeat gets a scout.
+    // A hit-for-pass marker that was only guessed from other URLs of the path is not recorded, so a URL that does
+    // repeat gets a scout.
     const guess = earlier === undefined && { ...this.knownOf(request, present).known, markers: [] };
     const before = guess || this.#knownIn(item, request, present);
     const known = learn(before, observation, now);
@@ -161,7 +162,7 @@ export class Predictor {
     };
   }
 
-  /** Replaces what is known of a key by a note. */
+  /** Replaces what is known of a key by a scout's result that was saved on disk. */
   restore(request: Predicted, note: ScoutNote, present: Present): void {
     const { vary, selecting, variant, scout, cookies, seen, tags } = note;
     const value: Known = { ...NOTHING_KNOWN, fills: { kind: "scouted", scout, cookies }, isFillDue: true };
@@ -185,7 +186,7 @@ export class Predictor {
     // target.
     const other = known.fills.kind === "shared" || known.fills.kind === "scouted" ? expectedOf(known) : undefined;
     if (other === undefined || other.location !== undefined) return NOTHING_KNOWN;
-    // With `Vary: Accept`, one variant may be AVIF and the next WebP.
+    // With `Vary: Accept`, a new variant's media type is unknown: one may be AVIF and the next WebP.
     const isTypeOpen = item.selecting.includes("accept");
     if (isTypeOpen && known.fills.kind !== "shared") return NOTHING_KNOWN;
     const scout = { ...withoutContent(other), type: isTypeOpen ? undefined : other.type, language: undefined };

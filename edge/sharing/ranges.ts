@@ -14,10 +14,7 @@ import type { ResponseOutline } from "../tier/wire.ts";
 import { isStrong } from "./outline.ts";
 import type { PrivateReason } from "./reasons.ts";
 
-/**
- * The most characters of cache tags that a segmented file may have. They travel in a header of each request for a
- * segment.
- */
+/** The maximum total length of a segmented file's cache tags. They travel in a header of each request for a segment. */
 export const SEGMENT_TAG_CHARACTERS = 4 * KiB;
 
 /** A well-formed strong entity tag: If-Range requires one, and servers differ in how they read any other form. */

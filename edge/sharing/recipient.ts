@@ -21,8 +21,8 @@ export interface MadeFor {
 
 export interface OfferedResponse extends Pick<StoredResponse, "status" | "headers"> {
   /**
-   * The cookies that were removed from the stored response (guest-cookies.ts). Given if `headers` may not list them, as
-   * in a 304.
+   * The cookies that were removed from the stored response (guest-cookies.ts). Pass them if `headers` might not list
+   * them, as in a 304.
    */
   readonly guestCookies?: readonly string[] | undefined;
 }

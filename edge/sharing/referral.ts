@@ -25,8 +25,8 @@ export interface ReferredRequest extends Pick<Finding, "isAtShield"> {
 }
 
 /**
- * The request to report to the region `home`, which handed it over to the shield. Undefined unless a fill would now be
- * a hit there.
+ * After the region `home` has handed a request over to the shield, the request to report back to it. Undefined unless a
+ * fill would now be a hit at the shield.
  */
 export function referredToShield(
   serving: AdmittedRequest,

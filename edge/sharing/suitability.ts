@@ -60,7 +60,7 @@ export const unclearedTraits = (
   now: EpochMillis,
 ): readonly Trait[] => doubtedTraits(response, visitor).filter((trait) => !isCleared(trait, clearance, now));
 
-/** Whether a fill would omit nothing of this request. Then even its private response is right for this visitor. */
+/** Whether a fill would omit nothing of this request. Then even a fill's private response is right for this visitor. */
 export const equalsFill = ({ unkeyed, isTrusted, isForwarded }: VisitorInfo): boolean =>
   unkeyed === "nothing" || (isTrusted && isForwarded);
 
