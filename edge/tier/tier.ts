@@ -1,5 +1,5 @@
-// A tier's requests and responses, independent of any platform. The shard core sees only these; shells (workerd, a
-// test, a simulator) convert them. A body is opened at most once, by the code that passes it on.
+// A tier's requests and responses, independent of any platform. The shard core sees only these; its callers (in
+// workerd, a test or a simulator) convert them. A body is opened at most once, by the code that passes it on.
 
 import { type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import type { Vector } from "../../control-plane/purge/vector.ts";
@@ -53,7 +53,7 @@ export interface KeyedRequest extends TierRequest {
 
 /** A shard's request to the next tier: the shield, or the origin if the shard is the shield itself. */
 export interface UpstreamRequest extends KeyedRequest {
-  /** The headers of the stored response that it revalidates. */
+  /** The headers of the stored response that this request revalidates. */
   readonly stored?: HeadersList | undefined;
   /** The purges known now: the response must not be based on an older purge state. */
   readonly vector: Vector;
@@ -66,8 +66,8 @@ export interface UpstreamRequest extends KeyedRequest {
   /** The request shares no fetch with requests in other encodings, because its page has a token for each visitor. */
   readonly isAlone?: true | undefined;
   /**
-   * An edge sends the request under a limiter slot that a shard has lent, so the response must report how long the
-   * origin is `busy`.
+   * An edge sends the request under a limiter slot that a shard has lent, so the response's `busy` must settle only
+   * when the origin has sent the body.
    */
   readonly hasLentSlot?: boolean;
   /** How the request competes for a connection (see `OriginRequest`). */
@@ -97,7 +97,7 @@ export interface UpstreamResponse {
   readonly upgrade?: unknown;
   /** Settles when the request's slot at the origin's limiter is released (see `OriginResponse`). */
   readonly busy?: Promise<unknown> | undefined;
-  /** The origin that sent it, if it is not the route's own or the site has replicas. */
+  /** The origin that sent the response, if it is not the route's own or the site has replicas. */
   readonly origin?: string;
   readonly whyPrimary?: PrimaryReason | undefined;
   /** For the manifest of a large object that the edge has copied: its segments' name in the data centre's store. */
@@ -122,10 +122,10 @@ export interface UpstreamFailure {
   readonly status: 408 | 502 | 503 | 504 | 508;
   readonly code: string;
   readonly detail: string;
-  /** RFC 9209 error type. */
+  /** The error type for `Proxy-Status` (RFC 9209). */
   readonly proxyError: string;
   readonly retryAfterSeconds?: number;
-  /** There was no free connection, and this is how the request goes on. No client gets such a failure. */
+  /** Set if there was no free connection: how the edge continues the request. No client gets this failure. */
   readonly handover?: Handover;
   /** The limiter slot for the handover. Present only at the shard that has lent it. */
   readonly slot?: LentSlot | undefined;
@@ -158,7 +158,6 @@ export type CallResult<RegionResponse> =
    */
   | { readonly kind: "refused"; readonly sent?: number };
 
-/** The reply of a remote shard. */
 export type ShardReply =
   | CallResult<UpstreamResponse>
   /** Only from a shield: it knows fewer purges than the request, and could not catch up. */
