@@ -24,7 +24,10 @@ export function withDemand<Demanded extends { readonly request: TierRequest }>(
 /** The use count that a new response starts with: popularity outlasts one response, but fades. */
 export const inheritedUses = (demand: Demand | undefined): number => Math.floor((demand?.uses ?? 0) / 2);
 
-/** The rank that a visitor's request has over a crawler's. It is less than 1, so popularity counts first. */
+/**
+ * How much higher a visitor's request ranks than a crawler's in the origin's queue. It is less than 1, so popularity
+ * counts first.
+ */
 const VISITOR_RANK = 0.25;
 
 /**
@@ -40,7 +43,7 @@ export function rankOf(request: UpstreamRequest): number {
   return demand.waits ? min + demand.uses : -1 / (1 + demand.uses);
 }
 
-/** The kind of a fetch at its origin's limiter. */
+/** Classifies a fetch for the origin's limiter: as a page, data, a file or a crawl. */
 export function wantedBy({ headers, context, stored }: UpstreamRequest): OriginRequest<never>["wants"] {
   if (context.passes) return undefined;
   // robots.txt is not ranked as a crawl: crawlers avoid the whole site while they cannot read it (RFC 9309 section

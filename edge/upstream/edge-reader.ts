@@ -19,7 +19,8 @@ const CACHEABLE: Doubt = { kind: "primary-first", reason: "cacheable" };
  */
 export function edgeReader(request: UpstreamRequest, admitted: Admitted): Reader {
   const { config, route, fallback } = admitted;
-  // During a deployment, the shard may have other replicas than this edge.
+  // Use the replica that the shard chose only if this edge knows it: during a deployment, their configurations may
+  // differ.
   const replica = config.origins[route.origin]?.replicas?.find((name) => name === admitted.replica);
   const { source, coordinates, dataCentre } = admitted.place;
   const place = source === "region" ? (dataCentre?.place ?? coordinates) : coordinates;

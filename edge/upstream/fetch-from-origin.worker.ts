@@ -40,7 +40,6 @@ import { orderKey, originOrder } from "./origin-order.ts";
 import { fetchFromNearest, isOtherFile, type Reader } from "./replicas.ts";
 import { compareStatus, hasRoomFor, isShadowed } from "./shadow.ts";
 
-/** What a request to origins needs besides the request. */
 export interface OriginAccess {
   readonly env: Environment;
   readonly config: Config;
@@ -111,7 +110,7 @@ async function fetchOverPlainHttp(
   return response;
 }
 
-/** Sends a safe request also to an origin that is being tried out, unless that one is busy. */
+/** Mirrors a GET or HEAD to the `shadow` origin, which is being tried out, unless that origin is busy. */
 function sendShadow(
   shadow: NonNullable<Origin["shadow"]>,
   status: number,
@@ -168,7 +167,7 @@ async function fetchInTurn(
     {
       kind: isSafe ? "safe" : upload === undefined || reopen !== undefined ? "resendable" : "upload",
       hasTime: () => Date.now() < until && signal?.aborted !== true,
-      // A handover counts as a response: the edge may then get a better one than an earlier origin's error page.
+      // A handover is preferred to an earlier origin's error page, because the edge may then get a better response.
       isResponse: (result) => result.kind === "response" || lacksConnection(result),
       discard: discardResult,
       waitUntil,

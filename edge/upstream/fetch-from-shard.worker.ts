@@ -65,7 +65,7 @@ export async function fetchFromShard(
   const shardResponse = readNodeResponse(response, requestAt, now());
   if (shardResponse?.meta !== undefined) {
     arrived();
-    // How long an upload takes depends on its client.
+    // An upload's time says nothing about the shard's load, because it depends on the client.
     const onTheWay = request.upload === undefined ? timeOnTheWay(shardResponse) : undefined;
     if (onTheWay !== undefined)
       load.responded(shardResponse.meta.isIdle ? millis(0) : onTheWay, shardResponse.responseAt);

@@ -35,7 +35,7 @@ export function bornAtOfResponse(
   return response.meta?.bornAt === undefined ? byHeaders : epochMillis(Math.min(response.meta.bornAt, byHeaders));
 }
 
-/** The next tier, with an origin's responses normalized. */
+/** Wraps `upstream` so that an origin's responses are normalized. */
 export const normalizeResponses =
   (upstream: Upstream, config: Config): Upstream =>
   async (request) => {
@@ -60,7 +60,8 @@ function fitting(
   const isRead = method === "GET" || method === "HEAD";
   const isConditional = headers.has("if-none-match") || headers.has("if-modified-since");
   if (response.status === 304 && isRead && !isConditional) {
-    // The route itself must be bypassed: on a cached one, the rules of sharing would count the 304 as a cacheable 200.
+    // Only a route with `mode: "bypass"` passes on an unsolicited 304: on a cached one, the rules of sharing would
+    // count the 304 as a cacheable 200.
     const isBypassed = context.passes && routeNamed(config, context.route)?.mode === "bypass";
     return isBypassed ? response : rejected(response, ORIGIN_FAILURES.unsolicitedNotModified);
   }

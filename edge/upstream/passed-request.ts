@@ -19,7 +19,7 @@ export interface PassPorts {
   ) => Promise<string | undefined>;
 }
 
-/** A response that may be released, and what its tier reports about it. */
+/** The response to an uncached request, and its `outcome` for `Cache-Status`. */
 export interface Passed {
   readonly kind: "passed";
   readonly response: UpstreamResponse;

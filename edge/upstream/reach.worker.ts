@@ -45,14 +45,13 @@ export interface NodeRequest extends ProbeOptions {
 }
 
 /**
- * The timing of repeated probes, since a node may be lost while its origin is slow. It has responded before, so it gets
- * more time.
+ * The pause and timeout of further probes while a call is pending. The node may yet be lost, but has passed one probe,
+ * so it gets more time.
  */
 const LATER_PROBES = { pause: millis(15_000), timeout: millis(5_000) } as const;
 
 const LATE: Reached = { kind: "late" };
 
-/** Calls a node; never rejects. */
 export async function reach(node: () => Node, call: NodeRequest): Promise<Reached> {
   const { path, init, signal, after } = call;
   if (signal?.aborted || call.budgetMillis <= 0) return LATE;
@@ -90,7 +89,10 @@ export async function reach(node: () => Node, call: NodeRequest): Promise<Reache
 const mayResend = ({ method = "GET", body }: RequestInit): boolean =>
   body instanceof Uint8Array || !mustArriveOnce({ method, upload: body ?? undefined });
 
-/** Calls `giveUp` when a silent node has failed its probe, or the budget is used up. Returns the function that stops it. */
+/**
+ * Calls `giveUp` when a silent node has failed its probe, or the budget is used up. Returns a function that stops
+ * watching.
+ */
 function watch(
   { budgetMillis, after, isResponding, usesSlowProbe, onSilent }: NodeRequest,
   probe: (timeout: Millis) => Promise<boolean>,
@@ -138,7 +140,6 @@ export async function isAlive(
       return response.ok;
     });
   } catch (cause) {
-    // An overloaded node is alive. After any other failure, the node counts as lost.
     return isOverloaded(cause);
   }
 }

@@ -9,8 +9,8 @@ import type { UpstreamResult } from "../tier/tier.ts";
 import type { Tier } from "../tier/wire.ts";
 
 /**
- * The most shadow requests in progress at one shard. The platform lets an object wait for six responses at once, so
- * more of them to a slow origin would take the slots of clients' requests.
+ * The maximum number of shadow requests in progress at one shard. A Durable Object may wait for only six responses at
+ * once, and clients' requests need those.
  */
 const MAX_SHADOWS = 1;
 
@@ -18,7 +18,7 @@ const MAX_SHADOWS = 1;
 export const isShadowed = ({ percent }: NonNullable<Origin["shadow"]>, requestId: string): boolean =>
   hash32(requestId, SEED) / 2 ** 32 < percent / 100;
 
-/** Whether the shadow's origin takes another request at once. What would have to wait is dropped. */
+/** Whether the shadow origin can take another request at once. A shadow request that would have to wait is dropped. */
 export const hasRoomFor = ({ running, limit }: Pick<OriginState, "running" | "limit">, tier: Tier): boolean =>
   running < (tier === "edge" ? limit : Math.min(limit, MAX_SHADOWS));
 

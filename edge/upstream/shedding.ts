@@ -27,18 +27,18 @@ const IN_VAIN_MILLIS = 15_000;
 const LATER_BY_MILLIS = 50;
 /** An isolate with fewer requests a second has no queue: that is a hundredth of what a Durable Object can serve. */
 export const IDLE_PER_SECOND = 10;
-/** The most requests that one response makes room for. */
+/** During an overload, the maximum number of further requests that one response permits. */
 const ROOM_MADE = 2;
-/** Shedding stops once there is unused room for more than this many requests: the overload is over. */
+/** Shedding stops once more than this many permitted requests go unused: the overload is over. */
 const ROOM_UNUSED = 20;
 
 /** Decides which of one isolate's requests are sent to one node. */
 export class Shedding {
-  /** How many requests may be sent; undefined while the node is not overloaded. */
+  /** How many more requests may be sent; undefined while the node is not overloaded. */
   #room: number | undefined;
   #sentAt: EpochMillis | undefined;
   #respondedAt: EpochMillis | undefined;
-  /** When the queue last grew, or was short enough. */
+  /** When the node's queue last grew, or was short enough. */
   #movedAt = 0;
   /** How many responses in a row were late. `#usual` is their baseline delay. */
   #late = 0;
@@ -46,10 +46,10 @@ export class Shedding {
   /** The current run of responses that are clearly slower than the baseline, if there is one. */
   #later: { readonly count: number; readonly since: EpochMillis; readonly longest: number } | undefined;
 
-  /** Whether a request may be sent now. If so, it takes the room for it. */
+  /** Whether a request may be sent now. During an overload, that uses up one permitted request. */
   admits(now: EpochMillis): boolean {
-    // An abandoned request brings no response, and so no room. One request is therefore sent now and then even without
-    // room.
+    // An abandoned request brings no response, and so permits no further request. One is therefore sent now and then
+    // anyway.
     const isQuiet = this.#sentAt === undefined || between(this.#sentAt, now) >= EDGE_LIMITS.queuedMillis;
     if (this.#room !== undefined && this.#room < 1 && !isQuiet) return false;
     if (this.#room !== undefined) this.#room = Math.max(0, this.#room - 1);
@@ -62,7 +62,7 @@ export class Shedding {
     return this.#respondedAt !== undefined && between(this.#respondedAt, now) < LIMITS.aliveProbeAfterMillis;
   }
 
-  /** Records how long a response took, without the time that the node reports as its own. */
+  /** Records how long a response took, less the processing time that the node reports. */
   responded(took: Millis, now: EpochMillis): void {
     this.#respondedAt = now;
     const hasGrown = this.#hasQueueGrown(took, now);
@@ -95,7 +95,7 @@ export class Arrivals {
   #second = 0;
   #counts = { before: 0, present: 0 };
 
-  /** Counts a request, and returns the load of this second and the one before. */
+  /** Counts a request. Returns "idle" if both this second and the last had fewer than `IDLE_PER_SECOND`. */
   add(now: EpochMillis): "idle" | "busy" {
     const second = Math.floor(now / 1_000);
     if (second !== this.#second)
