@@ -55,7 +55,7 @@ import {
 import { asComments, changeSteps, confirmationStep, freeName, nameFor } from "./route-steps.ts";
 import { RECIPE_PAGE } from "./withheld.ts";
 
-/** The most pieces of advice at a time, and the most cookies that one piece asks the site's owner to confirm. */
+/** The maximum number of pieces of advice, and of cookies that one piece asks the site's owner to confirm. */
 const MAX_ADVICE = 8;
 const MAX_COOKIES = 24;
 /**
@@ -78,7 +78,7 @@ export function advise(evidence: Evidence, about?: string): Advice[] {
   const names = new Set(evidence.routes.map(({ name }) => name));
   const drafts = [...byRoute.values()].flatMap((ofRoute) => {
     const misses = ofRoute.filter((one) => one.requests > 0 && forecastOf(one).kind === "miss");
-    // A route would read a `*` in a path as a pattern.
+    // Skip paths with a `*`, which a route would read as a pattern.
     const remedied = misses
       .flatMap((one) => (one.path.includes("*") ? [] : (withRemedies(one, evidence) ?? [])))
       .filter(({ one, remedies }) => !isPrivate(one) || remedies.every(keepsVisitorsApart));
@@ -248,8 +248,8 @@ function routeSteps(
   const exceptions = exceptionSteps({ route, target: confirmed, misses }, ofRoute, evidence, names);
   const steps = added ? routeAddition(route, added) : changeSteps(before, target);
   if (exceptions === undefined || steps === undefined) return undefined;
-  // Only a TTL on the route is commented out for the owner to confirm. If the origin is to send the TTL, the route's
-  // settings are safeguards and must stay.
+  // If the owner must confirm a TTL on the route, print the steps commented out. Not so if the origin is to change: the
+  // route's settings are then safeguards.
   const isComment = isToConfirm(group, evidence) && !remedies.some(isAtOrigin);
   const confirmation = cookies.length > 0 ? [confirmationStep(target, cookies.slice(0, MAX_COOKIES))] : [];
   return [...exceptions, ...(isComment ? asComments(steps) : steps), ...confirmation];
@@ -281,7 +281,8 @@ function patternsOf(group: RemediedMisses, { evidence }: Surroundings): string[]
     .filter((url) => routeOf(routes, url, { route: route.name }) === route)
     .map((url) => partsOfUrl(url).path)
     .filter((path) => !wanted.includes(path));
-  // `variantHeaders` harms no path, so it may cover a whole folder.
+  // If the only setting for these paths is `variantHeaders`, which is safe anywhere, a pattern may cover their whole
+  // folder.
   const isHarmless =
     remedies.some(isForPaths) && remedies.filter(isForPaths).every((remedy) => remedy === VARIANT_HEADERS);
   // List exact paths: a pattern for the page `/shop/7` would match a cart at `/shop/warenkorb`, and a file's folder may

@@ -25,7 +25,7 @@ const RUN_THE_DOCTOR =
 const having = (misses: readonly RoutedMiss[], names: readonly string[]): RoutedMiss[] =>
   misses.filter(({ miss }) => DIFFERENCES.includes(miss.cause) && miss.cookies.some(anyOf(names)));
 
-/** The cookies that change a route's pages, and that it does not yet keep from the cache. */
+/** The cookies that change a route's pages, but do not yet make requests bypass the cache. */
 function changingNames(route: Route, misses: readonly RoutedMiss[], { traffic }: Evidence): string[] {
   if (route.mode !== "cache" || route.sameForAll || (route.unknownCookies ?? "compare") !== "compare") return [];
   const isDueToNonce = (name: string): boolean =>
@@ -48,7 +48,7 @@ export function withCookieBypass(route: Route, misses: readonly RoutedMiss[], ev
   return changeSteps(route, listing) === undefined ? { ...route, unknownCookies: "origin" } : listing;
 }
 
-/** The advice for one route; undefined if it is safe already. `misses`: those of the route. */
+/** The advice to set `bypassCookies` on a route, given its `misses`; undefined if no cookie needs it. */
 export function changingCookiesAdvice(
   route: Route,
   misses: readonly RoutedMiss[],

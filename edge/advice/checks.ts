@@ -69,7 +69,10 @@ function withKeyedHeader(check: DraftAdvice, name: string): DraftAdvice {
   };
 }
 
-/** The path comes from a client, so no character of it may mean something to a shell. */
+/**
+ * The `meridian doctor` command that examines a miss. The path comes from a client, so characters special to a shell
+ * are escaped.
+ */
 function doctorLine({ path, miss }: RoutedMiss): string {
   const safe = path
     .replaceAll(MASK, "ID")

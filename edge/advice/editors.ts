@@ -24,7 +24,7 @@ import { additionSteps, changeSteps, freeName } from "./route-steps.ts";
 import { namesNoSave, type Save } from "./saves.ts";
 
 const WRITE_METHODS = ["POST", "PUT", "PATCH", "DELETE"];
-/** The most hosts that advice names. */
+/** The maximum number of hosts that advice names. */
 const MAX_HOSTS = 16;
 
 /** The part of the observed routes and traffic (evidence.ts) that this advice needs. */

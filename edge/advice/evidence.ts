@@ -50,10 +50,10 @@ export interface Evidence {
   readonly isPurged: boolean;
 }
 
-/** The causes of a miss that may mean that comparisons have not cleared the visitor's traits. */
+/** The causes of a miss which suggest that the visitor's cookies or other traits are not cleared. */
 const DOUBTS = ["compared", "cookie", "authorization", "cross-origin"];
 
-/** The condition of the route `pages` that earlier releases advised, as lower-case JSON. */
+/** The `when` condition, as lower-case JSON, of the route for HTML pages that earlier releases advised adding. */
 const FOR_PAGES = '{"fields":{"accept":["text/html*"]}}';
 
 /**
@@ -128,7 +128,7 @@ function completed(
     latestFirst.find(({ cookies }) => !cookies.includes(name))?.setCookies.includes(name) ?? !one.miss.isUnsteady;
   const fillCookies = (guestCookies.get(kindOf(one)) ?? []).filter(isSetHere);
   const whole = { ...one, miss: withType(one.miss, latestFirst), fillCookies };
-  // If the headers alone would allow a hit, a comparison must have caused the miss.
+  // `isDoubted`: the headers alone would allow a hit, so the visitor's uncleared traits must have caused the miss.
   return {
     ...whole,
     isDoubted: DOUBTS.includes(one.miss.cause) && forecastOf({ ...whole, miss: steady(whole) }).kind === "hit",

@@ -26,7 +26,9 @@ export interface RouteChange {
   readonly misses: readonly RoutedMiss[];
 }
 
-/** The settings by which more visitors get one response. Others, such as `bypassCookies`, only keep visitors apart. */
+/**
+ * The settings that can make more visitors share a response. Others, such as `bypassCookies`, only keep visitors apart.
+ */
 const SHARING_SETTINGS = ["ttl", "sameForAll", "unknownCookies", "ignoreCookies", "forward"] as const;
 
 function sharingSettingsOf({ route, target }: RouteChange): string[] {
@@ -55,11 +57,11 @@ export function exceptionSteps(
     if (isForPages && settings.length === 1 && hasUnsharedName(path)) return false;
     // Permanent redirects, as for a missing slash, are common. Exempt them only from a new route and from `sameForAll`.
     if (kind === "moved") return target.name !== route.name || settings.includes("sameForAll");
-    // A path that only members have requested needs no exception if the advice is for that path. The origin must then
-    // change too, and so decides what is shared.
+    // A path that only logged-in users have requested needs no exception if the advice targets it. That advice also
+    // changes the origin, which then decides what is shared.
     return kind !== "members" || !wanted.includes(path);
   };
-  // A route would read a `*` in a path as a pattern.
+  // Skip paths with a `*`, which a route would read as a pattern.
   const found = privatePathsOf(evidence).filter((one) => needsException(one) && !one.path.includes("*"));
   const pages = isForPages ? unsafePages(route, ofRoute, evidence) : [];
   const listOf = (some: readonly PrivatePath[], spared: readonly string[]): string[] =>
@@ -68,7 +70,7 @@ export function exceptionSteps(
   // exempted.
   const storesNoRefusal = settings.every((name) => name === "key" || (name === "ttl" && isForPages));
   const isNeeded = ({ hasContent }: PrivatePath): boolean => hasContent || !storesNoRefusal;
-  // The exception's patterns should spare public paths: they would hide a route that other advice adds for those.
+  // Keep the exception's patterns off public paths, or they would hide a route that other advice adds for those paths.
   const publicPaths = ofRoute.flatMap(({ path, unshared }) => (unshared === undefined ? path : []));
   const listed = found.filter((one) => isNeeded(one) || !wanted.some(matcherOf([coveringMask(one.path)])));
   const all = listOf(listed, [...wanted, ...publicPaths]);

@@ -18,8 +18,8 @@ import type { DraftAdvice } from "./remedies.ts";
 import { additionSteps, asComments, changeSteps, freeName, nameFor } from "./route-steps.ts";
 
 /**
- * First requests are worth advice if they are this `share` of all requests, and also reach `requests` or `bytes`. The
- * last two exclude the load of one cold page.
+ * The thresholds for this advice: first requests must be this `share` of all requests, and also reach `requests` or
+ * `bytes`, which one cold page view does not.
  */
 const COSTLY = { share: 0.2, requests: 60, bytes: 16 * MiB };
 const FIRST_CAUSES = ["new", "scout", "query"];
@@ -77,9 +77,8 @@ const sumOf = (misses: readonly RoutedMiss[], amountOf: (one: RoutedMiss) => num
   misses.reduce((sum, one) => sum + amountOf(one), 0);
 
 /**
- * Whether a miss is for a file that all visitors seem to get alike. A comparison alone is no sign against that, because
- * `doctor` starts some. It is one if its cookie has changed a response, or if it had a credential, for which no results
- * are recorded.
+ * Whether a miss is for a file that all visitors seem to get alike. A comparison counts against that only if its cookie
+ * has changed a response, or if it had a credential, whose results are not recorded. Others may come from `doctor`.
  */
 function isForEverybody(one: RoutedMiss, { traffic }: Evidence): boolean {
   const { cause, cookies, withheld } = one.miss;

@@ -24,7 +24,7 @@ import { requestOf, responseOf } from "./miss.ts";
 
 /** A longer lifetime is advised only if the present one is shorter than this. */
 const SHORT_LIFE_MILLIS = 60_000;
-/** The retention time that forecasts assume. It is far above any TTL that matters to them. */
+/** The `maxRetentionSeconds` that forecasts assume. It is far above any TTL that matters to them. */
 const RETENTION_SECONDS = 86_400;
 
 /** Why caching a response might do harm. hazards.ts finds the reason, and withheld.ts explains it to users. */
@@ -36,7 +36,8 @@ export interface RoutedMiss {
   readonly route: Route;
   readonly path: string;
   /**
-   * `requests` estimates how many requests had this miss. `counted` is how many of them were certainly for this URL.
+   * `requests` estimates how many requests had this miss. `counted` is the part of that estimate which was certainly
+   * for this URL.
    */
   readonly requests: number;
   readonly counted: number;
@@ -44,9 +45,9 @@ export interface RoutedMiss {
   readonly fillCookies: readonly string[];
   /** How many response bodies were searched: `token` had a form's token, and `plain` had none. */
   readonly pages?: { readonly token?: number; readonly plain?: number } | undefined;
-  /** Why sharing its response might do harm. */
+  /** Why caching the response might do harm. */
   readonly unshared?: Unshared | undefined;
-  /** Comparisons have not cleared its visitor's traits. */
+  /** Whether the request missed because its visitor's cookies or other traits are not cleared. */
   readonly isDoubted: boolean;
   /** The headers on which the response depends without naming them in `Vary`, if a tool has found any. */
   readonly needs?: readonly string[] | undefined;
@@ -54,7 +55,10 @@ export interface RoutedMiss {
 
 export type Forecast =
   | { readonly kind: "miss"; readonly cause: string }
-  /** `key`: equal for requests that share a response. `compares`: the visitor's traits have to be cleared first. */
+  /**
+   * A predicted hit. `key` is equal for requests that share a response. `compares`: the visitor's traits must be
+   * cleared first.
+   */
   | { readonly kind: "hit"; readonly key: string; readonly usableFor: Millis; readonly compares: boolean };
 
 const missed = (cause: string): Forecast => ({ kind: "miss", cause });

@@ -8,10 +8,10 @@ const FIELD_TAGS = /<(?:input|meta)\s[^<>]*/gi;
 const attribute = (name: string): RegExp => new RegExp(`\\s${name}\\s*=\\s*(?:"([^"]*)|'([^']*)|(\\S+))`, "i");
 const [TYPE, NAME, VALUE] = [attribute("type"), attribute("name"), attribute("(?:value|content)")];
 
-/** For scripts: `csrfToken: "4f1c…"`, `data-csrf="4f1c…"`. */
+/** Matches a token that is assigned in a script or an attribute: `csrfToken: "4f1c…"`, `data-csrf="4f1c…"`. */
 const ASSIGNED = /[cx]srf[\w-]{0,24}(?:\\?["']|&quot;)?\s{0,4}[:=]\s{0,4}(?:\\?["']|&quot;)([\w+/=.:-]{16,256})/gi;
 
-/** In a form's target: `action="/login?login_token=4f1c…"`. */
+/** Matches a token in a form's target: `action="/login?login_token=4f1c…"`. */
 const IN_ACTION = /action=["'][^"'<>]{0,256}token=([\w%.-]{16,256})/gi;
 
 /** WordPress gives all guests the same nonce, and accepts it for twelve hours or more. */
@@ -42,7 +42,7 @@ function isToken(tag: string, route: PageRoute): boolean {
   if (/nonce/i.test(name) && WORDPRESS_NONCE.test(value) && sharesNonces(route)) return false;
   if (/[cx]srf/i.test(name)) return true;
   if (/^<meta/i.test(tag)) return /^_?token$/i.test(name);
-  // Joomla has the token in the form field's name.
+  // A random-looking field name counts too, because Joomla puts the token there.
   return (
     type.toLowerCase() === "hidden" &&
     (/token|nonce|^form_?key$/i.test(name) || looksRandom(value) || looksRandom(name))

@@ -9,7 +9,7 @@ import { forecastOf, type RoutedMiss } from "./forecast.ts";
 /** The period that request counts roughly represent, given that they are halved every ten minutes. */
 const COUNTED_MILLIS = 900_000;
 
-/** A new URL costs a scout, and a fill. */
+/** The misses that a new URL costs: a scout and a fill. */
 const FIRST_MISSES = 2;
 
 /** Misses by which the cache learns about a URL, or about a cookie. */
@@ -46,7 +46,7 @@ export function wonBy(misses: readonly RoutedMiss[], urls: "new" | "cached", { t
     }
     const observedFor = Math.min(COUNTED_MILLIS, Math.max(0, ...same.map(({ miss }) => traffic.now - miss.firstAt)));
     const usableFor = Math.min(...same.map((one) => one.usableFor));
-    // Requests at random times find a response of lifetime L expired once in 1 + rate * L.
+    // With random arrivals and a lifetime L, one in (1 + rate * L) requests finds the response expired.
     const expiries = (counted * observedFor) / (observedFor + counted * usableFor);
     const compared = same.reduce((all, one) => all + (one.compares ? one.counted : 0), 0);
     const lost =

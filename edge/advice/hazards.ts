@@ -50,7 +50,10 @@ export function unsharedByLook({ path, miss }: Pick<RoutedMiss, "path" | "miss">
 const PREFIX =
   /^(?:\/(?:(?:[\w-]*[-_]|json)?api|rest|wp-json(?:\/\w+)?|v\d+|(?:en|de|fr|es|it|pt|nl|pl|sv|ru|tr|ja|ko|zh)(?:-\w\w)?)(?=\/.))*/i;
 
-/** The first name below an API's prefix: `/api/comments` for `/api/comments/7`, and `/notes` for `/notes.json`. */
+/**
+ * The URL of the collection that a URL belongs to: `/api/comments` for `/api/comments/7`, and `/notes` for
+ * `/notes.json`.
+ */
 export function resourceOf(url: string): string {
   const { path } = partsOfUrl(url);
   const prefix = PREFIX.exec(path)?.[0] ?? "";
@@ -67,11 +70,10 @@ export const hasCredential = (names: readonly string[]): boolean =>
 
 const namesIn = (headers: HeadersList): string[] => [...headers].map(([name]) => name);
 
-/** The path of a URL that a header names. */
 const pathIn = (reference: string | undefined, url: string): string | undefined =>
   reference !== undefined && URL.canParse(reference, url) ? new URL(reference, url).pathname : undefined;
 
-/** The path of the page that has sent a request. */
+/** The path in a request's Referer. */
 export const senderPathOf = ({ url, request }: CompletedRequest): string | undefined =>
   pathIn(request.get("referer"), url);
 
@@ -147,8 +149,8 @@ export function writeTest(
         case "create":
           return url === resource;
         case "member-write":
-          // Members' writes endanger only data. Their pages bypass the cache, but their scripts may fetch data without
-          // the login.
+          // Writes by logged-in users (members) make only non-HTML data unsafe. Their pages bypass the cache, but their
+          // scripts may fetch data without the login.
           return url === resource && !isHtml(miss) && !saved.has(resource);
         case "editor":
           return url === own;

@@ -21,9 +21,9 @@ import { cookiesSetBy, isDeletion } from "../sharing/guest-cookies.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 
-/** A longer value of a query parameter is replaced by its hash. */
+/** The maximum length of a query parameter's value in a miss. A longer value is replaced by its hash. */
 const PARAMETER_CHARACTERS = 24;
-/** The most names in each of a miss's lists of cookies and headers. */
+/** The maximum number of names in each of a miss's lists of cookies and headers. */
 const MAX_NAMES = 24;
 
 /** Headers such as Date and ETag, whose values are ignored when two misses' caching headers are compared. */
@@ -40,7 +40,6 @@ const CACHING_HEADERS = ["cache-control", "pragma", "vary", "content-type", "acc
 
 /** A GET or HEAD on a route, with the origin's response. */
 export interface Exchange {
-  /** The normalized URL. */
   readonly url: string;
   readonly route: Route;
   readonly request: Iterable<HeaderLine>;
@@ -100,7 +99,10 @@ export const acceptanceOf = (request: HeadersList): Pick<Miss, "acceptsHtml"> =>
 
 const printed = (text: string): string => text.replace(/[^ -~]/g, "?");
 
-/** Names beyond the limit become one "?". No setting can list that, so no advice promises hits for them. */
+/**
+ * Returns distinct, sorted names. Those beyond `MAX_NAMES` become one "?", which no setting can list, so no advice
+ * promises hits for them.
+ */
 function namesOf(names: readonly string[]): string[] {
   const distinct = [...new Set(names.map(printed))].sort();
   return distinct.length <= MAX_NAMES ? distinct : [...distinct.slice(0, MAX_NAMES), "?"];
@@ -137,11 +139,11 @@ export const isHtml = ({ fields: headers }: Miss): boolean => /html/i.test(heade
 export const mayBeSession = (name: string): boolean =>
   !isDeletion(name) && !isNoLogin(name) && !commonRoleOf(name).isIgnored && !commonRoleOf(name).isLocale;
 
-/** Whether a program may have made the response for its visitor, as it does a page or data. */
+/** Whether a response is a page or data, which may be generated for its visitor, as opposed to a file. */
 export const isRendered = (miss: Miss): boolean =>
   miss.wants === "page" || !holdsFile({ status: 200, headers: responseOf(miss, []) });
 
-/** The headers from which `purposeOf` reads each purpose. */
+/** Request headers that make `purposeOf` classify a request as a page, an asset and so on. */
 const HEADERS_BY_PURPOSE: Readonly<Record<Miss["wants"], readonly HeaderLine[]>> = {
   page: [["accept", BROWSER_ACCEPT.document[0]]],
   asset: [],
@@ -150,7 +152,7 @@ const HEADERS_BY_PURPOSE: Readonly<Record<Miss["wants"], readonly HeaderLine[]>>
   events: [["accept", "text/event-stream"]],
 };
 
-/** A request like those of a miss. */
+/** Rebuilds request headers from a miss, with dummy values. */
 export function requestOf({ wants, cookies, withheld }: Miss): HeadersList {
   const names = withheld.filter((name) => !name.startsWith("sec-fetch-"));
   const headers = HeadersList.from([...new Set([...names, "user-agent"])].map((name) => [name, "x"]));
@@ -160,7 +162,7 @@ export function requestOf({ wants, cookies, withheld }: Miss): HeadersList {
   return headers;
 }
 
-/** The headers of a response like that of a miss, which sets these cookies. */
+/** Rebuilds response headers from a miss, with a Set-Cookie for each of `setCookies`. */
 export const responseOf = ({ fields: headers }: Miss, setCookies: readonly string[]): HeadersList =>
   HeadersList.from([
     ...Object.entries(headers),

@@ -18,10 +18,10 @@ export type LifetimeSetting = "edgeSeconds" | "defaultSeconds" | "fileSeconds" |
 export const coversAllTypes = (setting: LifetimeSetting): boolean =>
   setting === "edgeSeconds" || setting === "defaultSeconds";
 
-/** The statuses in `byStatus` under which a site sends its ordinary layout, with any form in it. */
+/** The keys of `byStatus` whose responses usually have the site's ordinary layout, which may include a form's token. */
 const PAGE_STATUSES = ["200", "404"];
 
-/** A route's TTLs without those that must not stand beside `setting`. */
+/** Returns a route's TTLs without those that conflict with `setting`. */
 export function withoutConflicts(ttl: Ttl, setting: LifetimeSetting): Ttl {
   if (coversAllTypes(setting)) return { ...ttl, pageSeconds: undefined, pageStaleSeconds: undefined };
   if (setting !== "pageSeconds") return ttl;
@@ -47,7 +47,10 @@ export function conflictsOfPageSeconds(ttl: Ttl): string[] {
   ];
 }
 
-/** The sentences about what `withoutConflicts` removes, after a space. Empty if it removes nothing. */
+/**
+ * The text, with a leading space, that warns users of the TTLs which `withoutConflicts` removes. Empty if it removes
+ * none.
+ */
 export function removalPrice(ttl: Ttl, setting: LifetimeSetting): string {
   const losesCheck = coversAllTypes(setting) && ttl.pageSeconds !== undefined;
   if (losesCheck) return " A page at these paths is not searched for a form's token.";

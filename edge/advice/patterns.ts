@@ -8,9 +8,9 @@ import type { Route } from "../../config/schema/schema.ts";
 import { namesFile } from "../request/static-files.ts";
 import { anyOf, comparable, normalizePath } from "../route/match-route.ts";
 
-/** A pattern needs at least this many observed paths. */
+/** The minimum number of observed paths that are merged into one pattern. */
 const PATHS_OF_A_PATTERN = 2;
-/** The most single paths in a list, and the most entries of all kinds. Each may take a line of the screen. */
+/** The maximum number of exact paths in a printed list, and of paths and patterns together. Each may take a line. */
 const MAX_SINGLE_PATHS = 10;
 const MAX_ENTRIES = 20;
 /** The deepest folder level that is tried when paths are merged into patterns. Shallower levels follow. */
@@ -25,7 +25,10 @@ export function matcherOf(patterns: readonly string[]): (path: string) => boolea
 /** `/admin` for `/admin/posts/7`, and nothing for `/Tea` or `/Tea/`. */
 export const firstFolderOf = (path: string): string => /^\/[^/]+(?=\/.)/.exec(path)?.[0] ?? "";
 
-/** Matches a path that ends in `7`, `7.json`, `7-green-tea`, a mask, a UUID or `p35zbATmP9`, and not in `v2` or `tea-500g`. */
+/**
+ * Matches a path that ends in `7`, `7.json`, `7-green-tea`, `…` (a hidden part), a UUID or `p35zbATmP9`, and not in
+ * `v2` or `tea-500g`.
+ */
 const ENDS_IN_ID = /\/(?:\u2026|\d+|(?=[a-z]*\d)[a-z\d]{8,})(?:[-.][^/]*)?\/*$/i;
 
 /**
@@ -35,7 +38,7 @@ const ENDS_IN_ID = /\/(?:\u2026|\d+|(?=[a-z]*\d)[a-z\d]{8,})(?:[-.][^/]*)?\/*$/i
 export const patternsLike = (path: string): string[] =>
   namesFile(path) || ENDS_IN_ID.test(path) ? folderPatterns(path) : [];
 
-/** The pattern for a path's whole folder, unless that is the site. */
+/** The pattern for a path's folder: `/img/*` for `/img/a.png`. Empty at the top level. */
 export const folderPatterns = (path: string): string[] => /^\/.+\/(?=.)/.exec(path)?.map((one) => `${one}*`) ?? [];
 
 /**
@@ -43,7 +46,7 @@ export const folderPatterns = (path: string): string[] => /^\/.+\/(?=.)/.exec(pa
  */
 export const coveringMask = (path: string): string => path.replace(new RegExp(`${MASK}.*`), "*");
 
-/** Patterns for the `wanted` paths of `route`, none of which matches one of `others`. They may not fit a screen. */
+/** Patterns for the `wanted` paths of `route`, none of which matches one of `others`. They may be too many to print. */
 export function patternsFor(
   wanted: readonly string[],
   others: readonly string[],

@@ -22,11 +22,10 @@ export interface PrivatePath {
    * private response, where others got a public one. `members`: only private responses, and no guest was seen.
    */
   readonly kind: "turned-away" | "moved" | "private" | "members";
-  /** Whether any visitor was seen to get content there. A scanner's guesses have none. */
+  /** Whether any visitor got a successful response at this path. False for paths that a scanner only guessed. */
   readonly hasContent: boolean;
 }
 
-/** Whether a response has content, or confirms it. */
 export const isSuccess = ({ status }: Miss): boolean => status < 300 || status === 304;
 
 export const isMoved = ({ status }: Miss): boolean => status === 301 || status === 308;
@@ -41,7 +40,6 @@ interface Observations {
   readonly hazards: readonly Hazard[];
 }
 
-/** The private paths of all routes. */
 export const privatePathsOf = memoizedFor((evidence: Observations): readonly PrivatePath[] => {
   const { hazards, hitUrls } = evidence;
   const misses = evidence.misses.map(({ miss }) => miss);
@@ -89,7 +87,7 @@ function privacyAt(
     return [{ miss, isPrivate: directives.private || directives.noStore }];
   });
   const closed = served.filter(({ isPrivate }) => isPrivate).map(({ miss }) => miss);
-  // If the guests' response is private too, no setting stores it.
+  // A path that is private for anonymous visitors too needs no protection, because no setting would cache it.
   if (closed.length === 0 || closed.some(isGuest)) return undefined;
   return hasHits || closed.length < served.length ? "private" : "members";
 }

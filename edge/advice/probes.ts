@@ -14,11 +14,11 @@ import { acceptanceOf, type Exchange, missOf, requestOf } from "./miss.ts";
 
 /** A tool's request, and the origin's response. */
 export interface Probe extends Omit<Exchange, "route" | "cause">, Pick<ObservedMiss, "needs"> {
-  /** The cause of its miss, or `hit`. `new` if it was sent straight to the origin. */
+  /** Why the request missed, or `hit`. It is `new` for a request sent straight to the origin. */
   readonly cause: string;
   /** The origin has responded to two equal requests with different bodies. */
   readonly isUnsteady?: boolean | undefined;
-  /** What `hasFormToken` (form-token.ts) says of its body, if that is HTML. */
+  /** Whether the HTML body has a form's token (form-token.ts). */
   readonly hasFormToken?: boolean | undefined;
   /** The probe only finds out which cookies a new visitor gets, and is not counted as a request. */
   readonly isFirstVisit?: boolean | undefined;
@@ -26,7 +26,9 @@ export interface Probe extends Omit<Exchange, "route" | "cause">, Pick<ObservedM
   readonly isDelivered?: boolean | undefined;
 }
 
-/** Whether a route hides the origin's caching headers from clients. Advice would then blame the origin for a rule. */
+/**
+ * Whether a route's actions change the caching headers that clients see. Advice would then wrongly blame the origin.
+ */
 function hidesCaching({ actions }: Route): boolean {
   const { remove = [], set = {}, add = {} } = actions?.response ?? {};
   const names = [...remove, ...Object.keys({ ...set, ...add })];
@@ -50,7 +52,7 @@ export function adviseOnProbes(probes: readonly Probe[], { routes, isPurged, tra
   const refusals = misses.flatMap(({ miss }) => refusalsIn({ ...miss, method: "GET", request: requestOf(miss) }));
   const hazards = [...(traffic?.hazards ?? []), ...refusals];
   const requests = probes.filter(({ isFirstVisit }) => !isFirstVisit).length;
-  // On a page that changes by itself, every cookie seems to make a difference.
+  // Ignore cookie warnings for pages that differ on every request, where every cookie seems to matter.
   const unsteady = probes.flatMap(({ url, isUnsteady }) => (isUnsteady ? partsOfUrl(url).path : []));
   const urgent = (traffic?.advice ?? []).filter(
     ({ preventsWrongPages, paths }) => preventsWrongPages && !paths.every((path) => unsteady.includes(path)),

@@ -86,10 +86,10 @@ export type Remedy = SettingRemedy | OriginRemedy | Question;
 
 const distinct = (names: readonly string[]): string[] => [...new Set(names)];
 
-/** `accept-language` as `Accept-Language`. */
+/** Capitalizes a header name: `accept-language` becomes `Accept-Language`. */
 export const headerName = (name: string): string => name.replace(/\b[a-z]/g, (letter) => letter.toUpperCase());
 
-/** "the cookie a", or "the cookies a, b". */
+/** Names cookies in a message: "the cookie a", or "the cookies a, b". */
 export const theCookies = (names: readonly string[]): string =>
   `the ${names.length === 1 ? "cookie" : "cookies"} ${names.join(", ")}`;
 
@@ -143,7 +143,7 @@ const isExcludedByOrigin = ({ miss }: RoutedMiss, { hitUrls }: Evidence): boolea
     miss.cause !== "stale" &&
     hitUrls.some((url) => withoutQuery(url) === withoutQuery(miss.url)));
 
-/** jQuery's `?_=TIME`, with which no URL is requested twice. */
+/** Matches jQuery's cache buster `?_=TIME`, which makes every URL unique. */
 const CACHE_BUSTER = /[?&]_=\d{10}/;
 
 /** Whether it is safe to advise a lifetime. A request with a credential expects a personal response. */
@@ -339,7 +339,7 @@ const STRONG_TAG: OriginRemedy = {
 
 const variesBy = ({ miss }: RoutedMiss): string[] => miss.fields.vary?.toLowerCase().match(/[\w*-]+/g) ?? [];
 
-/** Useless in `variantHeaders`, because nearly every visitor has another value. */
+/** Headers that are useless in `variantHeaders`, because nearly every visitor has another value. */
 const UNLISTABLE = ["user-agent", "referer"];
 
 function headersToList(one: RoutedMiss): string[] {

@@ -20,7 +20,6 @@ import {
   type SettingRemedy,
 } from "./remedies.ts";
 
-/** A miss, and the remedies that make it a hit. */
 export interface RemediedMiss {
   readonly one: RoutedMiss;
   readonly remedies: readonly Remedy[];
@@ -36,7 +35,10 @@ export const isAtOrigin = (remedy: Remedy): remedy is OriginRemedy => remedy.kin
 /** Whether a remedy is a setting that needs a route of its own. */
 export const isForPaths = (remedy: Remedy): boolean => isSetting(remedy) && remedy.extent !== "route";
 
-/** If the origin has to change anyway, the lifetime should come from there, too. */
+/**
+ * Whether a remedy may accompany a change at the origin. A TTL setting may not: the origin should then send the TTL
+ * too.
+ */
 const suitsOrigin = (remedy: Remedy): boolean => !isSetting(remedy) || remedy.extent !== "lifetime";
 
 /** The misses without their remedies. Throws if the list is empty. */
@@ -49,7 +51,10 @@ export function missesIn([first, ...others]: RemediedMisses): Misses {
 export const remediesOf = (remedied: RemediedMisses): Remedy[] =>
   REMEDIES.filter((remedy) => remedied.some(({ remedies }) => remedies.includes(remedy)));
 
-/** A route with the settings among these remedies, each for the misses that need it. */
+/**
+ * Returns the route `before` with those remedies applied that are settings. `missesFor` gives the misses that determine
+ * each value.
+ */
 export function withSettings(
   before: Route,
   remedies: readonly Remedy[],
@@ -96,7 +101,9 @@ export function withRemedies(one: RoutedMiss, evidence: Evidence): RemediedMiss 
 export const isUncheckedFile = ({ one, remedies }: RemediedMiss): boolean =>
   !isRendered(one.miss) && remedies.some((remedy) => BLANKET_LIFETIMES.includes(remedy));
 
-/** Whether these misses would get a lifetime that only the owner can vouch for. */
+/**
+ * Whether the site's owner must confirm the TTL advised for these misses, because they may be live or generated data.
+ */
 export const isToConfirm = (remedied: RemediedMisses, evidence: Evidence): boolean =>
   remedied
     .filter(({ remedies }) => remedies.some(({ shares }) => shares))
@@ -137,7 +144,10 @@ function pagesAlone(ofPath: RemediedMisses): RemediedMisses {
   return ofPath.some(isPage) ? ofPath.filter((member) => isPage(member) || !member.remedies.some(isForPaths)) : ofPath;
 }
 
-/** New and returning visitors of a path may need different changes at the origin. Advises what most requests need. */
+/**
+ * Reduces the misses of one path to the changes at the origin that most of their requests need. New and returning
+ * visitors may need different ones.
+ */
 function asMostNeed(all: RemediedMisses): RemediedMisses {
   // If a setting serves the browsers that open a page, the origin need not change for crawlers.
   const ofBrowsers = all.filter(({ one }) => one.miss.acceptsHtml);

@@ -7,7 +7,10 @@ import type { Route } from "../../config/schema/schema.ts";
 import { asOwn } from "../../config/schema/site-actions.ts";
 import { inline, writtenMembers, writtenRoute } from "../../config/schema/written-route.ts";
 
-/** A longer setting that does not change is named instead of copied. */
+/**
+ * The maximum length of an unchanged setting that advice copies into a new route. A longer one is printed as a
+ * placeholder.
+ */
 const COPIED_CHARACTERS = 600;
 
 /** The step that changes a route. Undefined if the configuration would refuse it, as with a list that is too long. */
@@ -32,7 +35,10 @@ export function additionSteps(route: Route, added: Route): AdviceStep[] | undefi
   );
 }
 
-/** The line for cookies that only the owner can vouch for. They are comments, so that pasting it ignores none of them. */
+/**
+ * The step that prints `ignoreCookies` with the new `cookies` commented out, so that the site's owner must confirm
+ * each.
+ */
 export function confirmationStep({ name, ignoreCookies = [] }: Route, cookies: readonly string[]): AdviceStep {
   const members = [...ignoreCookies.map((one) => `${inline(one)},`), ...cookies.map((one) => `/* ${inline(one)}, */`)];
   return {
@@ -41,7 +47,7 @@ export function confirmationStep({ name, ignoreCookies = [] }: Route, cookies: r
   };
 }
 
-/** The same steps as comments, so that pasting them changes nothing. */
+/** Comments out the configuration lines of these steps, so that pasting them changes nothing. */
 export const asComments = (steps: readonly AdviceStep[]): AdviceStep[] =>
   steps.map(({ text, lines }) =>
     lines.length === 0
@@ -55,7 +61,7 @@ export function nameFor(paths: readonly string[]): string {
   return (others.length === 0 && folder) || "paths";
 }
 
-/** `blog`, or `blog-2` if that is taken. */
+/** An unused route name: `blog`, or `blog-2` if that is taken. */
 export function freeName(base: string, taken: ReadonlySet<string>): string {
   let name = base;
   for (let number = 2; taken.has(name); number += 1) name = `${base}-${number}`;

@@ -21,14 +21,14 @@ export interface Save {
   readonly kind: (typeof SAVE_KINDS)[number];
   /** The URL that was written to, without its query. */
   readonly url: string;
-  /** The name of the route that has taken a `save`, or has purged for it. Releases up to 0.16 do not report it. */
+  /** The name of the route that handled a `save`, or purged the site for it. Releases up to 0.16 do not report it. */
   readonly route?: string;
 }
 
 /** The prefix that marks a route's name among a URL's counts in the list `saves`, as in `@admin`. */
 export const SAVING_ROUTE = "@";
 
-/** The writes that the list has counted for a URL. */
+/** Decodes a URL's entry in the top list `saves`. `causes` holds kinds of writes and route names. */
 export function savesAt(url: string, causes: readonly string[]): Save[] {
   const routes = causes.flatMap((cause) => (cause.startsWith(SAVING_ROUTE) ? cause.slice(SAVING_ROUTE.length) : []));
   return SAVE_KINDS.filter((kind) => causes.includes(kind)).flatMap((kind): Save[] =>
@@ -60,8 +60,8 @@ export function saveKindsOf(completed: CompletedRequest): Save["kind"][] {
   if (namesNoSave(withoutQuery(url)) || isEventStream(response.get("content-type"))) return ["public"];
   if (isNoSaveOfDrupal(completed)) return [];
   const folder = firstFolderOf(partsOfUrl(url).path);
-  // A save at the top level would make every write purge the site. A search or a call of /graphql is too little
-  // evidence for that.
+  // Ignore a top-level POST that may be a search or a call of /graphql. Counted as a save, it would lead to advice that
+  // every write purges the site.
   if (namesNoEdit(url) || (folder === "" && method === "POST" && [200, 204].includes(status))) return [];
   const from = senderPathOf(completed);
   const place = from === undefined || firstFolderOf(from) === folder ? [] : (["outside"] as const);

@@ -4,11 +4,11 @@ import type { WithheldAdvice } from "../../config/runtime/explain/advice.ts";
 import { type Evidence, routedMisses } from "./evidence.ts";
 import { forecastOf, type Unshared } from "./forecast.ts";
 
-/** Below this share of all requests, a reason is not worth the owner's time. */
+/** A reason for giving no advice is reported only if it affects this share of all requests. */
 const MIN_SHARE = 0.02;
 const MAX_PATHS = 20;
 
-/** Where the manual has a hook that gives pages a lifetime, and drops only the cookies that it names. */
+/** The manual's recipe for a `fetchOrigin` hook that gives pages a TTL and drops the named cookies. */
 export const RECIPE_PAGE = "docs/reference/own-code.md#cache-a-program-that-you-cannot-edit";
 
 const RECIPE = `fetchOrigin can give them a TTL (${RECIPE_PAGE}).`;
