@@ -15,7 +15,8 @@ export const SMALL_CHUNK_BYTES = 4 * KiB;
 /** The largest block for small chunks. Up to this size, each block is as large as all earlier ones together. */
 const CHUNK_BLOCK_BYTES = 64 * KiB;
 /**
- * The most bytes that a buffer holds for slow readers when the body will not be stored. Beyond that, the writer waits.
+ * The maximum number of bytes that a buffer holds for slow readers when the body will not be stored. Beyond that, the
+ * writer waits.
  */
 export const THROTTLED_FLIGHT_BYTES = 512 * KiB;
 /** The overhead of one reader: its messages and streams in the shard and in the edge. */
@@ -24,7 +25,7 @@ export const BODY_READER_BYTES = 24 * KiB;
 /** A piece of memory with bytes of the body, which may have room for more. */
 interface Block {
   readonly bytes: Uint8Array;
-  /** How many of its bytes belong to the body. */
+  /** How many bytes of the block are filled. */
   used: number;
 }
 
@@ -90,7 +91,7 @@ export class BodyBuffer {
     return this.#readers.size > 0;
   }
 
-  /** Whether a request waits for its next bytes. */
+  /** Whether a reader is waiting for more bytes. */
   get isAwaited(): boolean {
     return [...this.#readers].some(({ wake }) => wake !== undefined);
   }
@@ -119,7 +120,7 @@ export class BodyBuffer {
       return;
     }
     const isLarge = tail === undefined || chunk.byteLength >= SMALL_CHUNK_BYTES;
-    // A small part of a larger buffer would keep all of it in memory.
+    // Copy a chunk that is a small view of a larger buffer, or it would keep that buffer in memory.
     const isOwn = chunk.byteLength * 2 > chunk.buffer.byteLength;
     let bytes = chunk;
     if (!isLarge || !isOwn) {
@@ -261,7 +262,6 @@ export class BodyBuffer {
     reader.offset = 0;
   }
 
-  /** Whether a reader needs nothing more of its block. */
   #isAtEnd({ block, offset }: Reader): boolean {
     return this.#blocks[block - this.#base]?.used === offset;
   }

@@ -7,7 +7,6 @@ import { multipartOf } from "../http/multipart.ts";
 import type { ByteRange } from "../http/range.ts";
 import type { Body, ByteSource } from "./source.ts";
 
-/** The length of a body in bytes; undefined if it is not known in advance. */
 export function lengthOf(body: Body): number | undefined {
   switch (body.kind) {
     case "none":
@@ -138,7 +137,6 @@ export function concat(first: Uint8Array, second: Uint8Array): Uint8Array {
   return both;
 }
 
-/** A source that returns all bytes in one chunk. */
 export function once(bytes: Uint8Array): ByteSource {
   let left: Uint8Array | undefined = bytes;
   return {
@@ -151,7 +149,6 @@ export function once(bytes: Uint8Array): ByteSource {
   };
 }
 
-/** The source of a body's bytes; an empty one if it has no body. */
 export function sourceOf(body: Body): ByteSource {
   switch (body.kind) {
     case "none":

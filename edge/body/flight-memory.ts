@@ -20,7 +20,7 @@ export class FlightMemory {
   #evict = (): void => undefined;
   #held = 0;
 
-  /** Sets the shares. `evict` is called whenever `excess` grows. */
+  /** Sets the memory budgets of flights and of cached entries. `evict` is called whenever `excess` grows. */
   divide(shares: MemoryShares, evict: () => void): void {
     this.#shares = shares;
     this.#evict = evict;
@@ -53,7 +53,7 @@ export class FlightMemory {
     return this.#shares.flights + this.#shares.entries - this.#held;
   }
 
-  /** Whether flights have used up the entries' share too. */
+  /** Whether flights have used up their own memory budget and that of the cached entries. */
   get isFull(): boolean {
     return this.excess >= this.#shares.entries;
   }
@@ -82,7 +82,6 @@ export class FlightMemory {
   }
 }
 
-/** The memory count of all flights in this isolate. */
 export const flightMemory = new FlightMemory();
 
 /**
@@ -92,10 +91,12 @@ export const flightMemory = new FlightMemory();
 export class ObjectMemory {
   readonly #isolate: Hold;
   #held = 0;
-  /** `silent`: nothing was taken or returned since the last check. `suspended`: the isolate does not count it. */
+  /**
+   * `silent`: the object's memory use has not changed since the last `suspendIfSilent`. `suspended`: it is left out of
+   * the isolate's count.
+   */
   #state: "active" | "silent" | "suspended" | "reset" = "active";
 
-  /** `isolate` updates the count of the whole isolate. */
   constructor(isolate: Hold = flightMemory.hold) {
     this.#isolate = isolate;
   }

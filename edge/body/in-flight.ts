@@ -64,7 +64,7 @@ export class InFlight<Key, Work extends object> {
   }
 }
 
-/** Waits for `head`. Resolves to undefined after `timeout`, or when `signal` fires because the client has left. */
+/** Waits for the promise `head`. Resolves to undefined after `timeout`, or when `signal` fires. */
 export function waitFor<Result>(
   head: Promise<Result>,
   timeout: Millis,
@@ -113,7 +113,6 @@ export class Cancellation implements CancelSignal {
     this.#listeners.delete(listener);
   }
 
-  /** Cancels; each listener is called once. */
   abort(): void {
     if (this.#aborted) return;
     this.#aborted = true;

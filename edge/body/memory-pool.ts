@@ -14,14 +14,13 @@ export const BODY_MEMORY_BYTES = 12 * MiB;
 export const RESERVATION_MILLIS = 60_000;
 
 export interface Reservation<Value> {
-  /** Renews the reservation. Undefined once it has ended or expired. */
+  /** Renews the reservation and returns its value; undefined once it has ended or expired. */
   use(): Value | undefined;
   end(): void;
 }
 
 /** A reservation that keeps no value and cannot be renewed. */
 export interface FixedReservation {
-  /** Reduces the reservation to `size` bytes. */
   shrink(size: number): void;
   end(): void;
 }
@@ -34,7 +33,7 @@ export interface Holder {
 }
 
 interface Reserved {
-  /** Compared by identity: ten clients that read one cached body count it once. */
+  /** The reserved bytes. They are compared by identity, so a cached body that ten clients read counts once. */
   readonly bytes: { readonly byteLength: number };
   readonly value: unknown;
   usedAt: EpochMillis;
@@ -50,14 +49,16 @@ export class MemoryPool {
   #size = 0;
   #lastId = 0;
 
-  /** At most `max` bytes; a reservation expires `lasts` after its last use. `hold` counts them in the isolate's budget. */
+  /**
+   * `max`: the pool's size in bytes. `lasts`: how long an unused reservation lives. `hold` counts reserved bytes in the
+   * isolate's budget.
+   */
   constructor(max: number, lasts: Millis, hold: Hold) {
     this.#max = max;
     this.#lasts = lasts;
     this.#hold = hold;
   }
 
-  /** Whether there is memory for these bytes. */
   hasRoom(bytes: Reserved["bytes"], now: EpochMillis): boolean {
     for (const [id, { usedAt }] of this.#reserved) {
       if (Math.abs(now - usedAt) < this.#lasts) break;
@@ -66,7 +67,7 @@ export class MemoryPool {
     return this.#holders.has(bytes) || this.#size + bytes.byteLength <= this.#max;
   }
 
-  /** Keeps `value`, which refers to `bytes`. Call `hasRoom` first. */
+  /** Reserves memory for `bytes`, and holds `value` until the reservation ends. Call `hasRoom` first. */
   reserveFor<Value>(bytes: Reserved["bytes"], value: Value, holder: Holder): Reservation<Value> {
     return this.#reservationOf(this.#begin({ bytes, value, usedAt: holder.now() }), holder);
   }
@@ -177,7 +178,7 @@ export function collecting(
       }
       bytes.set(piece, filled);
       filled += piece.byteLength;
-      // A reader that knows the length may not read again to see the end.
+      // Finish at the last byte, because a reader that knows the length may not read again.
       if (filled === bytes.byteLength) {
         reservation.end();
         keep(bytes);

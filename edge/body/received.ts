@@ -12,7 +12,10 @@ import type { Body, ByteSource } from "./source.ts";
 /** Added to the origin's idle timeout, so that the tier which contacts the origin reports the failure first. */
 const BODY_SILENCE_BEYOND_MILLIS = 5_000;
 
-/** How long a body may pause at any tier, if it comes from this origin or from another one of its site. */
+/**
+ * The idle timeout for a body from the origin `name`: the longest among it and its balanced origins, replicas and
+ * backups, plus a margin.
+ */
 function silenceOf(name: string, config: Pick<Config, "origins">): Millis {
   const idle = originGroup(name, config).map((origin) => config.origins[origin]?.idleTimeoutSeconds ?? 0);
   return millis(Math.max(...idle) * 1000 + BODY_SILENCE_BEYOND_MILLIS);
@@ -43,7 +46,7 @@ export function received(
           buffer = 0;
         };
         const stopTimer = after(silence, () => {
-          // The read of a cancelled source may never end.
+          // Release the memory here, because the read of a cancelled source may never settle.
           release();
           source.cancel();
           reject(new Error(`the body paused for ${silence} ms`));

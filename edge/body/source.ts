@@ -32,7 +32,7 @@ export const NO_BODY: Body = { kind: "none" };
 
 export const unsized = (source: ByteSource): Body => ({ kind: "stream", length: undefined, open: () => source });
 
-/** The same source; calls `onEnd` once when it has ended, failed or been cancelled. */
+/** Wraps `source`, and calls `onEnd` once when it has ended, failed or been cancelled. */
 export function watched(source: ByteSource, onEnd: () => void): ByteSource {
   let isNotified = false;
   const notify = () => {
