@@ -11,8 +11,8 @@ const COUNT_KEY = "transformations";
 /** The number of disk rows that record which renditions were paid for. Each month reuses them. */
 const ROWS = 4_096;
 /**
- * The most paid renditions in one row. The oldest is dropped, and counts again if it is repeated. All rows hold eight
- * times a month's default limit.
+ * The maximum number of paid renditions that one disk row records. The oldest is dropped, and counts again if it is
+ * repeated. All rows together hold eight times a month's default limit.
  */
 const MAX_SIZES_IN_ROW = 64;
 
@@ -27,7 +27,6 @@ type Settle = (outcome: "made" | "refused") => void;
 
 const rowKeyOf = (size: string): string => `billed-sizes:${hash32(size) % ROWS}`;
 
-/** Counts one shard's billed image transformations. */
 export class BilledSizes {
   readonly #disk: Disk;
   readonly #now: () => EpochMillis;
@@ -50,7 +49,7 @@ export class BilledSizes {
     this.#disk.put(COUNT_KEY, { day, count: count + 1 });
     return (outcome) => {
       const row = this.#rowOf(size, month);
-      // A concurrent call may have paid for the same size.
+      // Also refund the charge if a concurrent call has paid for the same rendition.
       const isFree = outcome === "refused" || row.includes(size);
       if (isFree) this.#refund(day);
       else this.#disk.put(rowKeyOf(size), { month, sizes: [...row, size].slice(-MAX_SIZES_IN_ROW) });

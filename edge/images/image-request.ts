@@ -14,7 +14,10 @@ import { equalsFill } from "../sharing/suitability.ts";
 import { isCookie } from "../sharing/traits.ts";
 import { type VisitorInfo, visitorOf } from "../sharing/visitor.ts";
 
-/** The settings of an image's fill. It stores only a 200, and not the refusal of an origin that demands a `Referer`. */
+/**
+ * The options for an image's fill. They expect a 200, so that the refusal of an origin that demands a `Referer` is not
+ * stored.
+ */
 export const IMAGE_FILL = { cookies: [], like: { status: 200, allowsOrigins: false, vary: [] } } as const;
 
 /**

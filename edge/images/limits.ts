@@ -3,7 +3,10 @@
 // An original may have `EDGE_LIMITS.entryBytes`, because it is held in memory whole.
 
 export const IMAGE_LIMITS = {
-  /** Transformations of one shard at a time. Each holds its original, and one of the shard's six connections. */
+  /**
+   * The maximum number of concurrent transformations in a shard. Each holds its original, and one of the shard's six
+   * connections.
+   */
   atOnce: 2,
   /**
    * How long visitors wait for a rendition before they get the original. It exceeds the wait after which a slow origin
@@ -12,6 +15,9 @@ export const IMAGE_LIMITS = {
   renditionTimeoutMillis: 15_000,
   /** Timeout for a transformation, including its wait in the queue. It is shorter than the request's own time limit. */
   transformMillis: 90_000,
-  /** For how long caches note that there is no rendition, and browsers cache the original in its place. */
+  /**
+   * The TTL of a cached note that no rendition can be made, and the browsers' maximum TTL for an original that stands
+   * in.
+   */
   noteSeconds: 60,
 } as const;

@@ -29,7 +29,6 @@ export function statusOf(entry: "fresh" | "stale" | "none", { fills, markers }: 
  */
 export type Approach = "compared-fill" | "blind-fill" | "private" | typeof NEEDS_SCOUT;
 
-/** How the request for a rendition gets its original. */
 export function approachTo(
   status: OriginalStatus,
   { isPrefetch, fill, original }: RequestContext,
@@ -38,11 +37,11 @@ export function approachTo(
   // The edge omits the expected response (`like`) when `sameForAll` covers the request (image-request.ts).
   const isVouchedFor = route.sameForAll === true && fill?.like === undefined;
   if (isVouchedFor || status === "shared") return "compared-fill";
-  // Only this request's own scout counts. Another visitor's may have fetched a captcha, and then the region must see
-  // the fill too.
+  // A scouted original may be filled only for the request that sent the scout. Another visitor's scout may have fetched
+  // a captcha, and then the calling region must see the fill too.
   if (status === "scouted" && original !== undefined) return "compared-fill";
-  // This shield may have forgotten an original that the calling region still shares. `like` has a type only if it
-  // describes a real rendition.
+  // Whether the calling region still shares the original, which this shield may have forgotten. The expected response
+  // (`like`) has a type only if it describes a real rendition.
   const isSharedBelow = original === "shared" || (fill?.like?.status === 200 && fill.like.type !== undefined);
   if (isPrefetch || (status === "unknown" && isSharedBelow)) return "blind-fill";
   return status === "private" ? status : NEEDS_SCOUT;

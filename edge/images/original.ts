@@ -17,7 +17,6 @@ import { bornAtOfResponse } from "../upstream/origin-response.ts";
 /** The response with an image as the origin sends it, before any resizing. */
 export type Original = Pick<UpstreamResponse, "status" | "headers" | "body" | "meta" | "requestAt" | "responseAt">;
 
-/** Why no rendition is made of an original. */
 export type Objection = "status" | "private" | "no-transform" | "type" | "not-asked" | "too-large" | "settling";
 
 interface Wanted {
@@ -41,11 +40,14 @@ export function objectionTo(original: Original, { url, route, policy, rendition 
   if (!/^image\/(?:jpeg|png|webp)$/.test(type) || headers.has("content-encoding")) return "type";
   if (type !== JPEG && !hasWidth(rendition)) return "not-asked";
   if ((lengthOf(body) ?? 0) > EDGE_LIMITS.entryBytes) return "too-large";
-  // The rendition could not be stored, so each visitor would cost a transformation.
+  // While the origin settles after a purge, a rendition cannot be stored, so each visitor would cost a transformation.
   return meta?.settling ? "settling" : undefined;
 }
 
-/** Buckets send these for files that were uploaded without a proper type. The service reads the bytes. */
+/**
+ * Matches the missing or wrong media types that buckets send for carelessly uploaded images. The image service detects
+ * the real type.
+ */
 const UNTYPED = /^(?:|image\/jpg|image\/pjpeg|\w+\/octet-stream)$/;
 
 /** The media type of an original: the one that its origin states, or else the one that its name suggests. */

@@ -7,7 +7,6 @@ import { log } from "../../config/runtime/log.worker.ts";
 import { IMAGES_BINDING } from "../../config/runtime/platform/images-binding.ts";
 import type { ImageService } from "./transformer.ts";
 
-/** The service behind an environment's binding. */
 export const imageService =
   (env: Environment): ImageService =>
   async ({ type, bytes }, rendition) => {
@@ -16,7 +15,7 @@ export const imageService =
     try {
       const binding = boundAs(env, IMAGES_BINDING) as ImagesBinding | undefined;
       if (binding === undefined) throw new Error(`add images.binding = "${IMAGES_BINDING}" to the wrangler file`);
-      // One chunk: the binding would copy a response's body whole, in pieces of 4 KiB.
+      // Pass the image as one chunk. The binding would copy a `Response`'s whole body in pieces of 4 KiB.
       const body = new ReadableStream<Uint8Array>({
         start(controller) {
           controller.enqueue(bytes);
@@ -29,7 +28,7 @@ export const imageService =
       result = await sized.output({ format: wanted, quality: Number(quality) });
       const made = new Uint8Array(await result.response().arrayBuffer());
       if (made.byteLength === 0) throw new Error("the result is empty");
-      // Cloudflare sends another format if AVIF would take too long.
+      // Use the result's own type, because Cloudflare sends another format if AVIF would take too long.
       return { type: result.contentType(), bytes: made };
     } catch (thrown) {
       log("warn", "an image cannot be transformed", { thrown });

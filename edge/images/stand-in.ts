@@ -25,7 +25,10 @@ import { afterScout, objectionToScout, scoutFor } from "./scout.ts";
  */
 export const PASSING_REASONS: readonly ImageReason[] = ["settling", "per-day", "failed", "slow", "unavailable"];
 
-/** The next request for an image; undefined if its visitor gets `reply`, or it is for no image. */
+/**
+ * The follow-up request for an image after `reply`: a scout, the rendition again, or the original. Undefined if none is
+ * needed.
+ */
 export const nextForImage = (serving: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined =>
   scoutFor(serving, reply) ?? afterScout(serving, reply) ?? standInFor(serving, reply);
 
@@ -38,7 +41,10 @@ export function standInFor({ image, headers }: AdmittedRequest, reply: RegionsRe
   return { ...image.original, image: { kind: "stand-in", reason } };
 }
 
-/** The reason that a response names, if this release knows it. */
+/**
+ * Why the original is served, according to a response's headers; undefined if they name no reason that this release
+ * knows.
+ */
 export function reasonIn(headers: HeadersList): ImageReason | undefined {
   const word = headers.get(IMAGE_HEADER) ?? "";
   return Object.hasOwn(IMAGE_REASONS, word) ? (word as ImageReason) : undefined;
@@ -61,7 +67,6 @@ function whyUnusable(response: UpstreamResponse, sent: HeadersList, whole: Admit
   return mayServe(response, visitor, "same-variant") === "yes" ? undefined : "private";
 }
 
-/** Adds `Accept` to a response's `Vary`. */
 export function varyByAccept(headers: HeadersList): void {
   const vary = varyOf(headers);
   if (vary.kind === "headers" && !vary.names.includes("accept")) headers.append("vary", "Accept");

@@ -17,17 +17,16 @@ import { hasWidth } from "../request/image-url.ts";
 import { BilledSizes, type Disk } from "./billed-sizes.ts";
 import { IMAGE_LIMITS } from "./limits.ts";
 
-/** A job holds its original, and a result of about that size at most. */
+/** The memory of a job, as a multiple of its original's size: the original, and a result that is hardly larger. */
 const COPIES = 2;
 /**
  * The length for which memory is first reserved if an original's length is unknown. A longer original needs memory for
  * the largest allowed length.
  */
 const USUAL_BYTES = 512 * KiB;
-/** A shard's first waiting job checks the memory at this interval, because objects cannot wake each other. */
+/** A shard's first waiting job checks the memory at this interval, because Durable Objects cannot wake each other. */
 const POLL_MILLIS = 50;
 
-/** An encoded image with its media type. */
 export interface Picture {
   readonly type: string;
   readonly bytes: Uint8Array;
@@ -61,7 +60,10 @@ interface Job {
 /** Why a job has no result. */
 export type Untransformed = "not-asked" | "too-large" | "per-day" | "failed" | "slow";
 
-/** `not-smaller` has the original's bytes. They are stored as the rendition, so that it is not paid for again. */
+/**
+ * The result of a transformation. With `not-smaller`, the original's bytes are stored as the rendition, so that it is
+ * not paid for again.
+ */
 type Result = (Picture & { readonly outcome: "made" | "not-smaller" }) | Untransformed;
 
 /**
@@ -91,7 +93,10 @@ const mayBeLossless = (bytes: Uint8Array): boolean =>
 export class Transformer {
   readonly #ports: TransformerPorts;
   readonly #billed: BilledSizes;
-  /** Each job in these two queues belongs to a flight, so the limit on flights bounds them. */
+  /**
+   * The jobs that wait for their turn, and those that wait for memory. Each belongs to a flight, so the limit on
+   * flights bounds both queues.
+   */
   readonly #waitingForTurn: (() => void)[] = [];
   #lastWaitForMemory: Promise<void> = Promise.resolve();
   #jobs = 0;
@@ -146,7 +151,8 @@ export class Transformer {
   #reserve(claim: Claim, length: number): boolean {
     const { memory, hold } = this.#ports;
     const more = COPIES * (length - claim.reserved);
-    // Small pictures must not wait for long downloads. They may take as much as any other body (flight-memory.ts).
+    // Even beyond `#maxHeld`, a job may take as much as any other body (flight-memory.ts), so that small images do not
+    // wait for long downloads.
     const room = Math.max(0, this.#maxHeld - memory.held, memory.free * BODY_PART_OF_FREE);
     claim.wanted = Math.max(claim.wanted, length);
     if (more > room) return false;
@@ -173,7 +179,7 @@ export class Transformer {
 
   /** The whole original, in reserved memory. It is read before the job's turn, so that its fetch does not stall. */
   async #read(job: Job, claim: Claim): Promise<Uint8Array | Untransformed | undefined> {
-    // A small `memoryMiB` lowers the limit. The original's own flight needs memory too.
+    // The largest original that fits in memory, counting one more copy for the flight that fetches it.
     const maxBytes = Math.min(EDGE_LIMITS.entryBytes, Math.floor(this.#maxHeld / (COPIES + 1)));
     const length = lengthOf(job.body);
     let body: Gathered = job.body;
