@@ -8,8 +8,8 @@ import { KiB, MiB } from "../config/runtime/units.ts";
 export const EDGE_LIMITS = {
   // --- versions of the configuration
   /**
-   * Versions of the configuration that an isolate keeps in memory, besides the compiled one. Two are in use during a
-   * rollout, and slow edges still use earlier ones.
+   * How many versions of the configuration an isolate keeps in memory, besides the compiled one. Two are in use during
+   * a rollout, and slow edges still use earlier ones.
    */
   versionsKnown: 4,
 
@@ -20,17 +20,20 @@ export const EDGE_LIMITS = {
    */
   handshakeAttemptMillis: 2_000,
   /**
-   * How long a WebSocket handshake keeps its slot if the origin responded with a page. So a socket newly deployed at
-   * that URL may be unreachable for this long.
+   * How long a WebSocket handshake counts against its URL's limit of concurrent attempts if the origin responded with a
+   * page. A socket newly deployed there may be unreachable for this long.
    */
   handshakePageMillis: 10_000,
-  /** How long a WebSocket handshake waits for a slot. Client libraries give up at about this time. */
+  /**
+   * How long a WebSocket handshake waits for its turn among those for the same URL. Client libraries give up at about
+   * this time.
+   */
   handshakeWaitMillis: 20_000,
 
   // --- requests that go straight to the origin
   /**
-   * How long a region may take to invalidate what a request changed, while the client waits for the response. It
-   * includes the region's other shards and, if the change is sent everywhere, its hub.
+   * How long the response to a POST or the like waits for the region to invalidate the changed URLs. That includes the
+   * region's other shards and, if the change is sent everywhere, its hub.
    */
   changeReportMillis: 7_000,
 
@@ -43,14 +46,11 @@ export const EDGE_LIMITS = {
 
   // --- requests of an edge that wait for each other
   /**
-   * How many equal requests an edge sends to a shard at once, if it may not copy the hits. The others wait for one of
-   * these.
+   * How many equal requests an edge sends to a shard at once if it may not keep a copy of the response. Further ones
+   * wait for these.
    */
   leadersOfHits: 16,
-  /**
-   * A leader, the request that fetches for equal waiting ones, renews its slot at this interval to show that it is
-   * alive.
-   */
+  /** The interval at which a request that fetches for equal waiting ones shows them that it is still alive. */
   slotRenewedMillis: 1_000,
   /** How often one request may fetch for equal waiting requests, if the responses keep arriving too late. */
   leaderAttempts: 3,
@@ -68,9 +68,9 @@ export const EDGE_LIMITS = {
    * (upstream/only-once.ts). Visitors wait this long for an uncached page if their region is lost without a sign.
    */
   slowProbeMillis: 4_000,
-  /** A region's response never counts as slow if it spends less than this on the network. */
+  /** The minimum network time for a region's response to count as slow. */
   slowFromMillis: 300,
-  /** The most regions that one client's request tries. */
+  /** The maximum number of regions that one request tries. */
   regionAttempts: 3,
   /**
    * The most times that a request is sent to one region, if the lease keeps expiring before the response arrives. The
@@ -83,7 +83,7 @@ export const EDGE_LIMITS = {
   copyBytes: 2 * MiB,
   /** The longest that a data centre's store retains a copy. */
   copyStoredMillis: 86_400_000,
-  /** All copies in one isolate: their share of its memory. */
+  /** The memory for all copies in one isolate. */
   copiesBytes: LIMITS.memoryFixed.copies,
 
   // --- the store of a data centre
@@ -94,16 +94,19 @@ export const EDGE_LIMITS = {
   storeReadMillis: 100,
   /** Timeout for a write to the data centre's store. No client waits for it. */
   storeWriteMillis: 5_000,
-  /** How long an isolate does without a store that keeps failing. */
+  /** How long an isolate stops using its data centre's store after repeated failures. */
   storePauseMillis: 10_000,
 
   // --- what is requested most
-  /** URLs, tags and routes that an isolate counts between two reports: each takes about 300 bytes. */
+  /**
+   * The maximum number of names, such as URLs or tags, in each of an isolate's top lists. Each takes about 300 bytes.
+   */
   topNames: 64,
 
   // --- checks of own responses against complete purges
   /**
-   * How often an isolate queries a hub for purges to check: a thousand isolates are less than two requests a second.
+   * The interval at which an isolate fetches complete purges from a hub, to check responses against them. A thousand
+   * isolates send under two requests a second.
    */
   selfCheckMillis: 600_000,
   /** The least time between an isolate's comparisons of stored responses with their origins. */
@@ -130,11 +133,14 @@ export const EDGE_LIMITS = {
   selectingCharacters: 1_024,
 
   // --- compression
-  /** Shorter plain text fits into one packet without compression. */
+  /** The minimum size of text that is compressed. Anything shorter fits into one packet anyway. */
   compressFromBytes: 1 * KiB,
 
   // --- actions of a route
-  /** Clients whose rate an isolate remembers; the one idle for longest is dropped first. Each takes up to 180 bytes. */
+  /**
+   * How many clients an isolate tracks for rate limits; the one idle for longest is dropped first. Each takes up to 180
+   * bytes.
+   */
   rateLimitClients: 24_000,
   /**
    * How long an edge waits for a shard to give a visitor a turn in a waiting room. That shard may be on the other side
@@ -147,7 +153,8 @@ export const EDGE_LIMITS = {
 export const SHARD_LIMITS = {
   // --- a request on its way
   /**
-   * The most fetches for one request whose responses turn out unusable, as after a purge. Then the client gets a 503.
+   * The maximum number of fetches for one request if their responses turn out unusable, as after a purge. Then the
+   * client gets a 503.
    */
   fetchAttempts: 3,
 
@@ -158,8 +165,8 @@ export const SHARD_LIMITS = {
    */
   bodyLingersMillis: 10_000,
   /**
-   * The most segments whose presence in the cache is checked before a response begins. That many fill a region's
-   * default disks.
+   * The maximum number of segments that are looked up in the cache before a large response begins. That many fill a
+   * region's disks at their default size.
    */
   surveyedSegments: 4_096,
   /** Timeout for querying a shard about which segments it has stored: a round trip to the farthest region. */
@@ -169,7 +176,7 @@ export const SHARD_LIMITS = {
    * shared.
    */
   contentMillis: 5_000,
-  /** Flights under way in one shard; beyond it requests are refused with 503. */
+  /** The maximum number of flights in one shard. Beyond it, requests get a 503. */
   flights: 4_096,
 
   // --- what memory is worth keeping
@@ -197,18 +204,18 @@ export const SHARD_LIMITS = {
    */
   forgetTimeoutMillis: 1_000,
   /**
-   * How long the response to an unsafe request waits until its invalidation is accepted by a hub, which itself waits
-   * for another.
+   * How long the response to an unsafe request waits until its invalidation is accepted by a hub, which in turn waits
+   * for a second hub.
    */
   invalidationTimeoutMillis: 3_000,
   /**
-   * How long after a shard has sent a response another tier may still release it. That is just enough for any network
-   * path, because a purge counts as applied only once this time has passed for earlier responses.
+   * How long another tier may still release a response after a shard has sent it. This is just enough for any network
+   * path, and no more, because each purge must wait this long to count as applied.
    */
   sentValidMillis: 1_000,
   /**
-   * The most URLs and groups that an isolate records as possibly copied by edges. After an overflow, the next change
-   * makes edges revalidate all their copies.
+   * The maximum number of URLs and cache groups that an isolate records as possibly copied by edges. After an overflow,
+   * the next change makes edges revalidate all their copies.
    */
   copiedUrls: 32_768,
   /**
