@@ -7,13 +7,16 @@ import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";
 import { openDatabase } from "../route/geo/database.worker.ts";
 import type { Database } from "../route/geo/locate.ts";
 
-/** How long requests wait for the one that reads the database. The runtime ends that one if its client leaves. */
+/**
+ * How long requests wait for another request to load the address database. The runtime ends that request if its client
+ * leaves.
+ */
 const DATABASE_READ_MILLIS = 1_000;
 
 let reader: Database | undefined;
 let readingUntil = 0;
 
-/** The database. One request reads it at a time: a crowd would otherwise hold a copy for each of its requests. */
+/** Loads the address database. Only one request does so at a time, or each concurrent request would hold a copy. */
 export async function addressReader(env: Environment): Promise<Database> {
   while (reader === undefined && performance.now() < readingUntil) await scheduler.wait(5);
   if (reader === undefined) {

@@ -16,7 +16,7 @@ import { OriginClient } from "../../origin/origin.ts";
 import { cookieSetBy } from "../request/cookies.ts";
 import { LocalHub, LocalMeter, LocalShard, setAdvance } from "./local-clock.worker.ts";
 
-/** The path at which a hub or meter learns of a jump. */
+/** The path that is called to tell a hub or meter that a test has advanced the clock. */
 const JUMPED_PATH = "/jumped";
 /**
  * Matches the calls between nodes that end by themselves within seconds. Others last as long as a fill or a purge's
@@ -32,8 +32,8 @@ const atStart: unknown = Reflect.get(bindings, ADVANCED_BINDING);
 if (atStart !== undefined) advanceTo(Number(atStart));
 
 function advanceTo(millis: number): void {
-  // The front door signs by the machine's clock, and regions jump one after the other. So a signature may have any age.
-  // Nonces are retained for as long as signatures are valid, and would fill their table.
+  // Accept signatures of any age: the front door signs by the machine's clock, and the regions' clocks jump one after
+  // the other. Skip the nonce check too, since nonces would never expire and would fill their table.
   Object.assign(LIMITS, { peerSignatureWindowMillis: Number.POSITIVE_INFINITY });
   Nonces.prototype.admit = () => true;
   advancedMillis = millis;
@@ -65,9 +65,9 @@ export async function advanceClock(request: Request, env: Environment, fills: ()
   return new Response(null, { status: 204 });
 }
 
-/** An object's bindings, which count its short calls. */
+/** Wraps a Durable Object's bindings, so that its pending calls that match `SHORT_CALL` are counted. */
 function counting({ id }: DurableObjectState, env: Environment): Environment {
-  // The calls of an earlier instance have ended with it.
+  // Start from zero: the calls of this object's previous instance ended with that instance.
   const own = { count: 0 };
   calls.set(id.name, own);
   const counted = (node: Node): Node => ({

@@ -9,7 +9,7 @@ import type { Millis } from "../../config/runtime/units.ts";
 /** Resolves after so many milliseconds, and rejects as soon as the signal has fired. */
 export type Wait = (millis: number, signal: AbortSignal | undefined) => Promise<void>;
 
-/** The same node or origin, a round trip away. */
+/** Wraps a node or an origin, so that each call takes `roundTrip` longer. */
 export function distant(target: Node, roundTrip: Millis, wait: Wait): Node {
   // Timers count whole milliseconds.
   const outward = Math.floor(roundTrip / 2);

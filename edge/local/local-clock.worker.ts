@@ -12,12 +12,12 @@ let aheadMillis = 0;
 let advanceMillis = 0;
 Date.now = () => runtimeNow() + advanceMillis + aheadMillis;
 
-/** Sets the clock so much ahead of the right time. */
+/** Makes the region's clock run `millis` ahead of the right time. */
 export function setAhead(millis: number): void {
   aheadMillis = millis;
 }
 
-/** Sets the time that a test has let pass (advanced-clock.worker.ts). A wrong clock adds to it. */
+/** Sets the time that a test has let pass (advanced-clock.worker.ts). The offset of `setAhead` is added to it. */
 export function setAdvance(millis: number): void {
   advanceMillis = millis;
 }
@@ -36,7 +36,7 @@ export async function setClock(request: Request, env: Environment): Promise<Resp
   return new Response(null, { status: 204 });
 }
 
-/** The same state, whose alarms are set and read by the region's clock. */
+/** Patches a Durable Object's state, so that its alarms are set and read by the region's clock. */
 function withOwnClock(ctx: DurableObjectState): DurableObjectState {
   const { storage } = ctx;
   const setAlarm = storage.setAlarm.bind(storage);

@@ -16,7 +16,8 @@ export { default, Internal } from "./local.worker.ts";
 
 liftTimeouts();
 allowance.lift();
-// These comparisons come at random times, and would spoil a test's count of origin requests.
+// Turn off the checks of stored responses against the origin. They come at random times, and would spoil a test's count
+// of origin requests.
 Object.assign(EDGE_LIMITS, { originCheckMillis: Number.POSITIVE_INFINITY });
 
 /** The lists of flights that have been used: one for each shard and version of the configuration. */

@@ -16,7 +16,7 @@ interface Address {
 
 interface WithServer extends Environment {
   readonly MERIDIAN_BINDINGS: Service<MeridianBindings>;
-  /** Only in a run for tests: leads to the launcher. */
+  /** The binding through which stubs call the test's process. Present only in tests. */
   readonly MERIDIAN_TEST?: Fetcher;
 }
 

@@ -10,7 +10,7 @@ const MARK_HEADER = "meridian-own-object";
 export async function throughDoor(request: Request, door: Fetcher, env: Environment): Promise<Response> {
   const init = { redirect: "manual", encodeResponseBody: "manual" } as const;
   const sent = new Request(request, init);
-  // The door has no TLS.
+  // The front door has no TLS, so a header carries the URL's scheme.
   sent.headers.set("x-forwarded-proto", new URL(request.url).protocol.slice(0, -1));
   sent.headers.set(MARK_HEADER, await makeMac(env.CLUSTER_KEY, MARK_HEADER));
   return door.fetch(sent, init);

@@ -58,7 +58,8 @@ export async function asOnPlatform(sent: Request, env: Environment): Promise<Req
   } = recordOf(placedBy ?? "") ?? {};
   const cf = {
     ...CONNECTION,
-    // The front door's own address stands for a site with https, as in `wrangler dev`.
+    // Report TLS unless the scheme is explicitly http: as in `wrangler dev`, the local address stands for an https
+    // site.
     ...(assertedScheme === "http" ? WITHOUT_TLS : WITH_TLS),
     country,
     continent,
@@ -86,7 +87,7 @@ function chosenMembers(headers: Headers): object | undefined {
   return typeof members === "object" && members !== null ? members : undefined;
 }
 
-/** The zones of the largest cities, for countries that have several. */
+/** Matches the time zone of the largest city, for countries that have several zones. */
 const MAIN_ZONE =
   /\/(?:New_York|Toronto|Mexico_City|Sao_Paulo|Buenos_Aires|Santiago|Guayaquil|Madrid|Lisbon|Moscow|Kiev|Kyiv|Almaty|Tashkent|Ulaanbaatar|Jakarta|Kuala_Lumpur|Nicosia|Sydney|Auckland)$/;
 

@@ -5,12 +5,11 @@
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
-/** Emulated data centres with an edge in one process of the local run: as many as `meridian latency` has places. */
+/** The maximum number of emulated edges in one process of the local run: as many as `meridian latency` has places. */
 export const EMULATED_DATA_CENTRES = 64;
 
-/** The edges of one process, by the code of their data centre. */
 export class RunningEdges<Edge> {
-  /** The one that was idle longest comes first. */
+  /** The edges by their data centre's code, least recently used first. */
   readonly #edges = new Map<string, Edge>();
   readonly #bytesOf: (edge: Edge) => number;
 
