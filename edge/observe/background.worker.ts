@@ -9,10 +9,9 @@ import { sleep } from "../../config/runtime/time/timers.worker.ts";
 export const TIMER_LATE_MILLIS = 1_000;
 
 export interface Background {
-  /** The region for which the request counts. */
+  /** The region whose metrics count the request. */
   readonly region: RegionId;
   readonly env: Environment;
-  /** Keeps the invocation alive until `work` is done. */
   readonly waitUntil: (work: Promise<unknown>) => void;
 }
 

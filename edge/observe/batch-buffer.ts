@@ -3,20 +3,20 @@
 // fails must not cost the site its memory, so the buffer is bounded: new lines are dropped once it is full, and
 // counted.
 
-/** Lines that are sent together. All of it stays the same if they are sent again, so that a receiver can tell. */
+/** Lines that are sent together. A batch is resent unchanged, so that a receiver can detect the duplicate. */
 export interface LineBatch {
   readonly id: string;
-  /** When it was first due, in milliseconds since 1970. */
+  /** When the batch was created, in milliseconds since 1970. */
   readonly at: number;
   readonly lines: readonly string[];
 }
 
 export interface BufferLimits {
-  /** The most characters that the buffer holds. */
+  /** The buffer's capacity in characters. */
   readonly characters: number;
   /** A batch of this size is worth sending early. */
   readonly batchCharacters: number;
-  /** A delivery without a result after this time in milliseconds has been ended by the platform. */
+  /** After this time, a delivery without a result counts as ended by the platform, and is repeated. */
   readonly deliveryMillis: number;
 }
 
@@ -79,7 +79,7 @@ export class BatchBuffer {
     if (this.#batches.delete(batch)) this.#batches.set(batch, 0);
   }
 
-  /** The receiver has the batch, or will never accept it. */
+  /** Removes a batch that the receiver has, or will never accept. */
   done(batch: LineBatch): void {
     if (this.#batches.delete(batch)) this.#characters -= charactersOf(batch);
   }

@@ -5,13 +5,16 @@ import { addTop, type CookieCount, cookieEntry, type TopCounts, type Tops } from
 import { EDGE_LIMITS } from "../limits.ts";
 import { commonRoleOf } from "../request/cookies.ts";
 
-/** Cookies of one request or response that are counted. Clients can invent any number; real ones send a few dozen. */
+/**
+ * The maximum number of cookies counted for one request or response. Clients can invent any number; real ones send a
+ * few dozen.
+ */
 export const COUNTED_COOKIES = 64;
 
 /** A client's request that went to the origin because of unknown cookies, and how its comparison ended. */
 export type CookieComparison = {
   readonly route: string;
-  /** The names that were not cleared for the URL, without "=". */
+  /** The names, without "=", of the request's cookies that were not cleared for the URL. */
   readonly cookies: readonly string[];
   /** `different` includes a private response. `unknown`: no content could be compared. */
   readonly verdict: "same" | "different" | "unknown";

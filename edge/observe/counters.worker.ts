@@ -30,14 +30,14 @@ import type { RequestRecord } from "./record.ts";
 import { learnWatch } from "./tail.worker.ts";
 
 /**
- * The most metric series that an edge attaches to one request to a shard. A third as many responses and names from each
- * top list go with them, and some popular URLs: 2 to 20 KiB in all.
+ * The maximum number of metric series that an edge attaches to one request to a shard. A third as many responses and
+ * names from each top list go with them, and some popular URLs: 2 to 20 KiB in all.
  */
 export const SERIES_SENT_ALONG = 12;
 
 /**
- * The most pushes in which an idle edge sends its remaining counts to the meter: enough for a full list of typical
- * paths.
+ * The maximum number of pushes in which an idle edge sends its remaining counts to the meter: enough for a full list of
+ * typical paths.
  */
 const LAST_PUSHES = 6;
 
@@ -53,7 +53,7 @@ interface EdgeCounts {
   readonly counters: Counters;
   /** Requests that are not in the counters yet. */
   readonly requests: RequestSums;
-  /** When counts were last sent along. */
+  /** When the edge last sent its counts. */
   sentAt: number;
   /** When a request last started the timer of `pushWhenQuiet`. */
   waitsSince: number;
@@ -69,7 +69,6 @@ const edgeCounts = (region: RegionId): EdgeCounts =>
 /** This edge's counters for requests that `region` served. */
 export const edgeCounters = (region: RegionId): Counters => edgeCounts(region).counters;
 
-/** Counts a request that `region` served. */
 export const countRequest = (region: RegionId, record: RequestRecord): void => edgeCounts(region).requests.add(record);
 
 /**
@@ -85,7 +84,7 @@ export function sendAlong(
   const push = counts.counters.takeDeltas(shard, SERIES_SENT_ALONG);
   if (push === undefined) return { init, arrived: () => undefined };
   const headers = new Headers(init.headers);
-  // A header has only ASCII.
+  // Escape the `…` in masked URLs, because a header may contain only ASCII.
   headers.set(COUNTS_HEADER, JSON.stringify(push).replaceAll(MASK, "\\u2026"));
   return {
     init: { ...init, headers },
@@ -103,7 +102,8 @@ export function sendAlong(
 export function pushWhenQuiet(since: EpochMillis, { region, env, waitUntil }: Background): void {
   const counts = edgeCounts(region);
   const delay = quietMillis(env);
-  // Start a timer only now and then. One would not be enough, because it ends if its client disconnects.
+  // Start a new timer only now and then. A single timer would not do, because it ends if its request's client
+  // disconnects.
   if (since - counts.waitsSince < delay / 5) return;
   counts.waitsSince = since;
   waitUntil(
@@ -141,7 +141,6 @@ const collectedAt = new Map<RegionId, number>();
 /** The counters of this isolate's shards of `region`. */
 export const shardCounters = (region: RegionId): Counters => remembered(shards, region, () => newCounters(region));
 
-/** Counts a comparison that has ended, for the list of cookies in `meridian top`. */
 export function countComparison(region: RegionId, comparison: CookieComparison): void {
   addComparison(shardCounters(region).tops, comparison);
 }
@@ -166,7 +165,7 @@ export function announce(
   measure: (region: RegionId) => void,
 ): void {
   const now = Date.now();
-  // A meter that has restarted does not know of this shard any more.
+  // Push again if the meter has missed three collections: after a restart it has forgotten this shard.
   if (now - (collectedAt.get(region) ?? 0) < 3 * collectMillis(env)) return;
   collectedAt.set(region, now);
   measure(region);

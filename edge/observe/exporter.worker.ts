@@ -25,9 +25,9 @@ import { exportRequest } from "./spans.ts";
 export const EXPORT_GATHERED_MILLIS = 5_000;
 /** A batch of this size is sent at once. A line of the log has about 350 characters, and a trace 2,000. */
 export const EXPORT_BATCH_CHARACTERS = 256_000;
-/** The most characters that an isolate buffers for a receiver. Beyond that, new lines are dropped. */
+/** The maximum number of characters that an isolate buffers for a receiver. Beyond that, new lines are dropped. */
 export const EXPORT_CHARACTERS = 768_000;
-/** How much later than its timeout a delivery may fail. After that, the platform has ended it without a result. */
+/** The grace time after a delivery's timeout. A delivery that still has no result counts as ended by the platform. */
 const EXPORT_LATE_MILLIS = 1_000;
 
 /** What is exported, and how a batch gets to its receiver. */
@@ -35,7 +35,7 @@ interface ExportKind<Settings> {
   /** The export's name in warnings. */
   readonly name: string;
   readonly metric: "meridian_log_lines_total" | "meridian_traces_total";
-  /** A rejection counts as a delivery that failed. */
+  /** Sends one batch. A rejection counts as a failed delivery. */
   readonly deliver: (batch: LineBatch, settings: Settings, env: Environment) => Promise<Delivery>;
 }
 
@@ -58,7 +58,6 @@ export class Exporter<Settings> {
     this.#kind = kind;
   }
 
-  /** Adds a line, and sees to its delivery. */
   add(line: string, settings: Settings, { region, env, waitUntil }: Background): void {
     this.#buffer.add(line);
     const now = Date.now();
@@ -119,7 +118,7 @@ export class Exporter<Settings> {
   }
 }
 
-/** Takes the spans of one request as a line (spans.ts). */
+/** Exports traces. Each line holds the spans of one request (spans.ts). */
 export const traceExporter = new Exporter<TracesSettings>({
   name: "traces",
   metric: "meridian_traces_total",
@@ -132,7 +131,6 @@ export const traceExporter = new Exporter<TracesSettings>({
     ),
 });
 
-/** Takes the lines of log-entry.ts. */
 export const logExporter = new Exporter<RequestLogSettings>({
   name: "the request log",
   metric: "meridian_log_lines_total",
@@ -140,7 +138,10 @@ export const logExporter = new Exporter<RequestLogSettings>({
 });
 
 const LOG_TYPE = "application/x-ndjson";
-/** After other errors, such as 413, the same batch would fail again and hold up all later ones. */
+/**
+ * The statuses after which a batch is resent. After others, such as 413, it would fail again and hold up all later
+ * ones.
+ */
 const RETRIED = [408, 429, 500, 502, 503, 504];
 
 async function deliverLog(
@@ -159,7 +160,7 @@ async function deliverLog(
   const [day, time] = new Date(at).toISOString().split("T");
   const key = `${day}/${time?.replaceAll(":", "-")}-${id}.ndjson.gz`;
   const put = bucket.put(key, gzip(text), { httpMetadata: { contentType: LOG_TYPE, contentEncoding: "gzip" } });
-  // A put cannot be aborted.
+  // An R2 put cannot be aborted, so the timeout only stops waiting for it.
   await within(after, LIMITS.exportSendMillis, (signal) => {
     const late = new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
     return Promise.race([put, late]);

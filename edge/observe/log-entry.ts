@@ -7,7 +7,7 @@ import { withoutSignature } from "../../config/runtime/url/signed-url.ts";
 import type { LogField, RequestLogSettings } from "../../config/schema/telemetry-schema.ts";
 import type { RequestRecord } from "./record.ts";
 
-/** The line, with the fields that the configuration names, in its order; unknown ones are absent. */
+/** A request's log line as JSON, with the configured fields in their order. Fields without a value are omitted. */
 export function logEntry(
   { fields }: Pick<RequestLogSettings, "fields">,
   record: RequestRecord,
@@ -21,14 +21,14 @@ export function logEntry(
 /** The most recently formatted second, cached because many lines share it. */
 let written = { second: Number.NaN, text: "" };
 
-/** The same as `toISOString`, which would take a third of the time for a line. */
+/** Formats a time like `toISOString`, but faster: that call would take a third of the time for a log line. */
 function timeOf(at: EpochMillis): string {
   const second = Math.floor(at / 1_000);
   if (second !== written.second) written = { second, text: new Date(at).toISOString().slice(0, -"000Z".length) };
   return `${written.text}${`${at - 1_000 * second}`.padStart(3, "0")}Z`;
 }
 
-/** The most characters that are logged of a client's User-Agent or Referer. */
+/** The maximum logged length of a User-Agent or Referer. */
 const MAX = 512;
 
 const READERS: Readonly<Record<LogField, (record: RequestRecord, region: RegionId) => string | number | undefined>> = {
@@ -49,6 +49,6 @@ const READERS: Readonly<Record<LogField, (record: RequestRecord, region: RegionI
   cache: ({ response }) => response.cacheStatus,
   bytes: ({ response }) => response.bytes,
   userAgent: ({ request }) => request.received.headers.get("user-agent")?.slice(0, MAX),
-  // A page with a signed URL is the referrer of all its pictures.
+  // Strip the signature: a page's signed URL appears in the Referer of all its images.
   referer: ({ request }) => withoutSignature(request.received.headers.get("referer") ?? "").slice(0, MAX) || undefined,
 };

@@ -14,10 +14,11 @@ import type { RequestRecord } from "./record.ts";
 export const PERIOD_MILLIS = 300_000;
 export const READS_IN_A_PERIOD = 256;
 /**
- * The most pages of one path that are searched in a period, counted separately for visitors with and without cookies.
+ * The maximum number of one path's pages that are searched for a form's token in a period, counted separately for
+ * visitors with and without cookies.
  */
 export const READS_OF_A_PATH = 6;
-/** The most pages that are buffered at once, each up to `PAGE_BYTES` before decoding: 2 MiB in all. */
+/** The maximum number of pages that are buffered at once, each up to `PAGE_BYTES` before decoding: 2 MiB in all. */
 export const OPEN_READS = 4;
 export const PAGE_BYTES = 512 * KiB;
 
@@ -30,14 +31,20 @@ export class PageReader {
   readonly #textOf: TextOf;
   #period = 0;
   #reads: string[] = [];
-  /** The buffers, by their reader. A new period frees those of requests that the platform has ended in silence. */
+  /**
+   * The buffers of the pages being read, by source. They are cleared each period, because the platform may end a
+   * request without cleanup.
+   */
   readonly #open = new Map<ByteSource, Uint8Array>();
 
   constructor(textOf: TextOf) {
     this.#textOf = textOf;
   }
 
-  /** The body to send. `report` gets the verdict, if the page is in the sample and its client reads it. */
+  /**
+   * Returns the body to send. If the page is sampled and its client reads it, `report` learns whether it has a form's
+   * token.
+   */
   watch(record: RequestRecord, body: Body, report: (verdict: PageVerdict) => void): Body {
     const { admitted } = record.request;
     if (body.kind === "none" || admitted.kind === "refused" || !this.#takes(record)) return body;

@@ -11,7 +11,7 @@ import type { Admitted } from "../request/admit.ts";
 import { sharingOf } from "./popular-url.ts";
 import { keyedUrl, type RequestRecord } from "./record.ts";
 
-/** Paths that are added up before they go into the lists. */
+/** The maximum number of paths whose counts are buffered before they go into the top lists. */
 const SUMMED_PATHS = 500;
 
 interface PathSum extends TopCounts {
@@ -65,7 +65,6 @@ export class PathSums {
     if (this.#sums.size >= SUMMED_PATHS) this.flush();
   }
 
-  /** Moves everything to the lists. */
   flush(): void {
     for (const [name, sum] of this.#sums) addTop(this.#tops, "paths", name, sum);
     this.#sums.clear();

@@ -105,7 +105,7 @@ export function sharingOf(record: RequestRecord): Pick<TopCounts, "isShared"> {
 
 const isFromStore = ({ answered }: RecordedResponse): boolean => FROM_STORE.has(answered?.outcome ?? "");
 
-/** Whether the store has served the request, or the region's member of `Cache-Status` matches. */
+/** Whether the request was served from the cache, or else the region's entry in `Cache-Status` matches `member`. */
 function isFromStoreOr(member: RegExp, response: RecordedResponse): boolean {
   if (isFromStore(response)) return true;
   const members = response.given?.meta?.cacheStatus ?? [];

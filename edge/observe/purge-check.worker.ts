@@ -19,7 +19,9 @@ import type { RequestRecord } from "./record.ts";
 
 /** Timeout for the hub's response, for which no client waits. */
 const SELF_CHECK_TIMEOUT_MILLIS = 5_000;
-/** Purges that a check knows, and responses that it evaluates, each in about 20 us. */
+/**
+ * How many purges one self-check fetches, and how many responses it tests against them, each in about 20 microseconds.
+ */
 const SELF_CHECK_PURGES = 100;
 const SELF_CHECK_RESPONSES = 50;
 
@@ -30,7 +32,10 @@ interface RegionCheck {
 
 const regions = new Map<RegionId, RegionCheck>();
 
-/** Checks a cached response if it is one of the first after the hub's response. */
+/**
+ * Checks that a cached response ignores no complete purge. Only the first responses after each query of the hub are
+ * checked.
+ */
 export function checkPurges({ request, response }: RequestRecord, { region, env, waitUntil }: Background): void {
   const { requestId, arrivedAt, received, admitted } = request;
   const { respondedAt, status, given } = response;

@@ -25,7 +25,7 @@ import type { Answered, ResponseMeta } from "../tier/wire.ts";
 import { causeOf } from "./cause.ts";
 
 /**
- * The most characters of a URL in an edge's report of a response. The report travels in a header, so the limit is lower
+ * The maximum length of a URL in an edge's report of a response. The report travels in a header, so the limit is lower
  * than at a shard.
  */
 export const REPORTED_URL_CHARACTERS = 256;
@@ -40,7 +40,6 @@ export interface RecordedRequest {
 
 export interface RecordedResponse {
   readonly respondedAt: EpochMillis;
-  /** The region that responded, if one did. */
   readonly region: RegionId | undefined;
   readonly route: string;
   readonly status: number;
@@ -65,7 +64,7 @@ export class RequestRecord {
   readonly response: RecordedResponse;
   #line: TailLine | undefined;
 
-  /** Keeps only the recorded parts of `request`, which may have a body among its others. */
+  /** Copies only the recorded members of the request, so that no body is retained. */
   constructor({ requestId, arrivedAt, received, admitted }: RecordedRequest, response: RecordedResponse) {
     this.request = { requestId, arrivedAt, received, admitted };
     this.response = response;
@@ -169,7 +168,7 @@ export class RequestRecord {
   }
 }
 
-/** The parts of a key that come from request headers are not shown. */
+/** Empty headers for computing a cache key's URL, which shows nothing from a request's headers. */
 const NO_HEADERS = new HeadersList();
 
 /** The URL in a request's cache key. */

@@ -9,14 +9,14 @@ import { drawOf, type TraceContext, traceOf } from "../request/trace.ts";
 import type { RequestRecord } from "./record.ts";
 
 /**
- * Requests that an isolate counts by URL and tag each second, which takes a thousandth of a processor. Beyond that, a
- * sample stands for all.
+ * How many requests a second an isolate counts by URL and tag, which takes 0.1 % of a processor. Above this rate it
+ * samples.
  */
 export const TOP_REQUESTS = 50;
-/** Requests of one isolate that are traced because their clients sampled them, in a burst and per second. */
+/** The burst and the rate per second at which an isolate traces requests whose `traceparent` demands it. */
 export const CLIENT_TRACES_BURST = 100;
 export const CLIENT_TRACES_PER_SECOND = 10;
-/** How many times the usual number of requests may be counted for `meridian top` in one second. */
+/** The maximum number of requests counted in one second, as a multiple of `TOP_REQUESTS`. */
 const BURST = 4;
 const CLIENT_TRACES = { burst: CLIENT_TRACES_BURST, perSecond: CLIENT_TRACES_PER_SECOND };
 
@@ -88,7 +88,7 @@ export class LineSample {
     if (position < max) this.#lines[position] = line;
   }
 
-  /** Adds requests that cannot be shown any more. */
+  /** Counts requests as left out of the sample. */
   omit(requests: number): void {
     this.#requests += requests;
   }

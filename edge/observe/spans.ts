@@ -57,7 +57,10 @@ interface Period {
   readonly took: number;
 }
 
-/** The tiers behind the edge, each with the time of those behind it. None if no region and no origin was contacted. */
+/**
+ * The tiers behind the edge, each with a duration that includes the later tiers. Empty if no region or origin was
+ * contacted.
+ */
 function tiersOf({ given }: RecordedResponse): { name: SpanName; took: number }[] {
   if (given?.meta === undefined || given.meta.answered.by === "edge") return [];
   const { route: _route, ...behind } = given.meta.timings;
@@ -84,7 +87,7 @@ function serverSpan({ line, request, response }: RequestRecord, region: RegionId
     "http.request.method": isKnown ? method : "_OTHER",
     "http.response.status_code": status,
     "url.scheme": url.slice(0, url.indexOf(":")),
-    // Without the query, which may say something about a person.
+    // Omit the query, which may contain personal data.
     "url.path": line.path.split("?")[0],
     "server.address": line.host.replace(/:\d+$/, ""),
     "http.response.header.cache-status": cacheStatus === undefined ? undefined : [cacheStatus],
@@ -118,7 +121,10 @@ function clientSpan({ line, request: { admitted }, response }: RequestRecord) {
   return { kind: KIND.client, attributes, status: error === undefined ? undefined : { code: STATUS_ERROR } };
 }
 
-/** Where a request for the client's `path` went. An origin of another version of the configuration has only its name. */
+/**
+ * The span attributes for the origin URL that a request for `path` went to. An origin that this configuration lacks
+ * gets only its name.
+ */
 function targetAttributes({ config, route }: Admitted, name: string, path: string) {
   const address = config.origins[name]?.url;
   const url = address === undefined ? undefined : new URL(address);

@@ -15,11 +15,11 @@ import type { Background } from "./background.worker.ts";
 import type { RequestRecord } from "./record.ts";
 import { LineSample } from "./sampler.ts";
 
-/** How long the first lines wait for others, so that a page and its images are one report. */
+/** How long a report for `meridian tail` is delayed, so that a page and its images go into one. */
 const TAIL_GATHERED_MILLIS = 100;
 /**
- * An isolate reports at most this often, and at most so many requests at once, until the region's meter sets another
- * rate.
+ * The minimum pause between an isolate's reports for `meridian tail`, and the maximum requests in each, until the meter
+ * sets another rate.
  */
 const TAIL_PAUSE_MILLIS = 1_000;
 const TAIL_LINES = 100;
@@ -51,7 +51,6 @@ export function learnWatch(region: RegionId, watch: TailWatch | undefined): void
   }
 }
 
-/** Reports a request if somebody listens. */
 export function showRequest(record: RequestRecord, { region, env, waitUntil }: Background): void {
   if (regions.size === 0) return;
   const watched = regions.get(region);
@@ -64,7 +63,7 @@ export function showRequest(record: RequestRecord, { region, env, waitUntil }: B
   const { line } = record;
   if (!watched.filters.some((filter) => matchesFilter(filter, line))) return;
   watched.sample.add(line, watched.rate.lines);
-  // If the request that planned a report was cancelled, the report is never sent.
+  // Plan no second report unless the first is overdue: it is never sent if the request that planned it was cancelled.
   if (watched.plannedAt !== undefined && now < watched.plannedAt + TAIL_REPORT_MILLIS) return;
   const delay = Math.max(TAIL_GATHERED_MILLIS, watched.sentAt + watched.rate.pause - now);
   watched.plannedAt = now + delay;
