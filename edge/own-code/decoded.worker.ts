@@ -16,7 +16,7 @@ import { bodyOf } from "../tier/message.worker.ts";
 /** A response as the team's code sees it, with headers that it may change. */
 export interface View {
   readonly shown: Response;
-  /** The original body of `shown`. Calling `clone` on a response replaces its body. */
+  /** The body with which `shown` was created. It is kept here because `clone` replaces a response's body. */
   readonly body: ReadableStream<Uint8Array> | null;
   /**
    * Converts the code's result, which still has `body` unread, back to the original form, such as the compressed bytes.
@@ -24,7 +24,7 @@ export interface View {
   restore(result: Response): Response;
 }
 
-/** A copy whose bytes the runtime sends as they are. */
+/** Creates a response whose body the runtime sends unchanged, whatever its Content-Encoding says. */
 export const withBody = (body: Response["body"], { status, statusText, headers }: ResponseInit): Response =>
   new Response(body, { status, statusText, headers, encodeBody: "manual" });
 
@@ -50,7 +50,9 @@ class Shown extends Response {
   }
 }
 
-/** The plain view of a response. Undefined unless it is whole and compressed. */
+/**
+ * Presents a compressed response to the team's code as decompressed. Undefined for an uncompressed or partial response.
+ */
 export function decoded(response: Response, after: After): View | undefined {
   const { headers } = response;
   const named = headers.get("content-encoding")?.toLowerCase();
@@ -63,12 +65,13 @@ export function decoded(response: Response, after: After): View | undefined {
   const shown = new Shown(body, { status: response.status, headers, encodeBody: "manual" });
   shown.headers.delete("content-encoding");
   shown.headers.delete("content-length");
-  // A strong tag promises the compressed bytes, and a client could resume a download with it.
+  // Weaken the ETag: a strong one identifies the compressed bytes, and a client could resume a download with it.
   const tag = headers.get("etag");
   const weakened = tag === null || isWeak(tag) ? undefined : marked(tag);
   if (weakened !== undefined) shown.headers.set("etag", weakened);
 
-  // Code for releases up to 0.9.0 may unzip a body without looking at the header, if its origin always compresses.
+  // Code written for releases up to 0.9.0 may gunzip a body without checking Content-Encoding. Give its
+  // `DecompressionStream` the compressed bytes.
   if (encoding === "gzip") {
     body.pipeThrough = <Chunk>(transform: ReadableWritablePair<Chunk, Uint8Array>, options?: StreamPipeOptions) => {
       const unzips = transform instanceof DecompressionStream;
@@ -95,7 +98,7 @@ export const byteStream = (source: ByteSource): ReadableStream<Uint8Array> =>
     async pull(controller) {
       let chunk = await source.read();
       while (chunk?.byteLength === 0) chunk = await source.read();
-      // The stream takes the buffer away from its owner, so it gets a copy.
+      // Enqueue a copy, because a byte stream detaches the chunk's buffer.
       if (chunk !== undefined) return controller.enqueue(new Uint8Array(chunk));
       controller.close();
       controller.byobRequest?.respond(0);
@@ -107,7 +110,7 @@ export const byteStream = (source: ByteSource): ReadableStream<Uint8Array> =>
 function decoding(encoded: ReadableStream<Uint8Array>, encoding: Encoding, after: After): ByteSource {
   let plain: ByteSource | undefined;
   const open = (): ByteSource => {
-    // What a team's code reads is its own memory, so no budget refuses the decoder.
+    // Give the decoder no memory limit: the team's code is responsible for what it reads.
     const { decode } = codersWith({ after, holdCoder: () => undefined }, bytes(Number.MAX_SAFE_INTEGER));
     plain ??= decode(sourceOf(bodyOf(encoded, null)), encoding) as ByteSource;
     return plain;

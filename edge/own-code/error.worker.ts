@@ -6,7 +6,6 @@ export function logOwnCodeError(handler: "fetch" | "fetchOrigin", error: unknown
   log("error", "own code failed", { handler, problem: (error instanceof Error && error.stack) || String(error) });
 }
 
-/** Throws unless a handler has returned a response that can be sent. */
 export function assertResponse(result: unknown): asserts result is Response {
   if (!(result instanceof Response) || result.status === 0)
     throw new TypeError(`the handler must return a Response, not ${String(result)}`);

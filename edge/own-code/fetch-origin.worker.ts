@@ -11,16 +11,20 @@ import { assertResponse, logOwnCodeError } from "./error.worker.ts";
 import { dropValidators, withMadeBody } from "./made-body.worker.ts";
 import { asWhole, CONDITIONS, keepOriginal, originalOf, RANGE, wholeHeaders } from "./whole.worker.ts";
 
-/** Calls of `next` in one run. They share one slot at the limiter, so a loop by mistake must end. */
+/**
+ * The maximum number of calls of `next` in one run of the hook. They share one slot at the origin's limiter, so an
+ * accidental loop must end.
+ */
 const MAX_CALLS = 50;
 
 /** The hook's result. Rejects with the origin's failure, or with `HookFailed`. */
 export async function throughHook(hook: Hook, attempt: HookedAttempt): Promise<Response> {
   const { request, isPassed } = attempt;
-  // A QUERY has a body, so it could not be sent again.
+  // Only a GET or HEAD uses the origin's stored headers. A QUERY has a body, so it could not be resent if the hook
+  // needs a full response.
   const original = isRead(request) ? originalOf(attempt) : undefined;
-  // The cache relies on the hook's result, so the hook must see all headers. Without stored originals, a 304 would show
-  // only some. So drop the conditions, unless the request is a pass.
+  // The cache relies on the hook's result, so the hook must see all headers. Unless the origin's earlier headers are
+  // stored, a 304 would show only some. So drop the conditional headers, unless the request is a pass.
   const first = original === undefined && !isPassed ? without(CONDITIONS, request) : request;
   const result = await new HookRun(attempt, first, original).run(hook);
   if (result !== "needs-whole") return result;
@@ -30,7 +34,10 @@ export async function throughHook(hook: Hook, attempt: HookedAttempt): Promise<R
 
 const isRead = ({ method }: Request): boolean => method === "GET" || method === "HEAD";
 
-/** A write keeps its conditions: `If-None-Match: *` protects an existing file. */
+/**
+ * Copies a read request without these headers. A write is returned unchanged: `If-None-Match: *` protects an existing
+ * file.
+ */
 function without(names: readonly string[], request: Request): Request {
   if (!isRead(request) && request.method !== "QUERY") return request;
   const copy = new Request(request);
@@ -108,7 +115,10 @@ class HookRun {
     return withUrl(view.shown, request);
   }
 
-  /** A hook that requests a range of its own, such as the end of an archive, gets the real 206. */
+  /**
+   * Whether a response is a 304 or 206 caused by Meridian's request, which the hook sees as a 200. A hook that requests
+   * its own range gets the real 206.
+   */
   #isPartial(sent: Request, { status }: Response): boolean {
     const { headers } = this.#request;
     const causes = status === 304 ? CONDITIONS : status === 206 ? ["range"] : [];
@@ -140,7 +150,7 @@ class HookRun {
     const addsGzip =
       result.headers.get("content-encoding") === "gzip" && !passedOn?.response.headers.has("content-encoding");
     if (passedOn === undefined || addsGzip) {
-      // The new body may still read the origin's.
+      // Cancel the origin's responses only when the hook's new body ends, because it may still read from them.
       return withMadeBody(result, received, { onEnd: () => this.#end(), onError: (error) => this.#report(error) });
     }
     this.#end(passedOn);
@@ -200,5 +210,5 @@ const asIs = (response: Response): View => ({
 const hidesMediaType = ({ headers }: Response): boolean =>
   /^multipart\/byteranges/i.test(headers.get("content-type") ?? "");
 
-/** A body that the hook is reading cannot be cancelled. It is aborted with its attempt. */
+/** Cancels a response's body. That fails while the hook reads it; such a body is aborted with its attempt. */
 const discard = ({ body }: Response): void => void body?.cancel().catch(() => undefined);

@@ -81,7 +81,7 @@ export function forOwnCode(meridian: Meridian, platform: Platform, ownEncodings?
   };
 }
 
-/** Whether the code has set this request's Accept-Encoding. A visitor may send the very same value. */
+/** Whether the team's code has set this request's Accept-Encoding, even if the visitor sent the same value. */
 function choosesEncoding(request: Request, ownEncodings: readonly string[]): boolean {
   const [visit, encodings] = [visits.getStore(), request.headers.get("accept-encoding")];
   if (encodings === null) return false;

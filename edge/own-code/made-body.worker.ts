@@ -34,7 +34,8 @@ export async function withMadeBody(
   if (made.url === "" || encoding !== null) headers.delete("content-length");
 
   const source = watched(sourceOf(bodyOf(made.body, null)), onEnd);
-  // In a Worker, these two encodings name what the runtime should do to a plain body, unless the code has zipped it.
+  // In a Worker, Content-Encoding gzip or br tells the runtime to compress a plain body. So drop the header, unless the
+  // first bytes show that the hook has gzipped the body itself.
   const ahead = encoding === "gzip" ? [await source.read()] : [];
   if (encoding === "br" || (encoding === "gzip" && !isZipped(ahead[0]))) headers.delete("content-encoding");
   const read = async (): Promise<Uint8Array | undefined> => {

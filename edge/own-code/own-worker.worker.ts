@@ -77,7 +77,8 @@ function subclassOf(Own: OwnClass, meridian: Meridian, platform: Platform): OwnC
 }
 
 function register(platform: Platform, handle: object | undefined, hook: FetchOrigin | undefined): void {
-  // The hook usually runs in a Durable Object, which has no such context. Each run gets its own, since libraries change it.
+  // Makes an `ExecutionContext` for the hook, which usually runs in a Durable Object without one. Each run gets its
+  // own, since libraries change it.
   const newContext = (): ExecutionContext =>
     ({
       waitUntil: (work) => platform.waitUntil(work),
@@ -120,12 +121,12 @@ async function respondToVisitor(
     const response = forVisitor(visit, result);
     return needsProblemPage(request, response) ? await problemPage(response) : response;
   } catch (error) {
-    // Cloudflare reports an exception by itself, and `ctx.passThroughOnException` needs it.
+    // When deployed, rethrow: Cloudflare reports the exception, and `ctx.passThroughOnException` needs it.
     if (!asOnPlatform) throw error;
     logOwnCodeError("fetch", error);
     return new Response("meridian.worker.ts has thrown an exception. See Meridian's output.\n", { status: 500 });
   } finally {
-    // A stream refers to its visit. The runtime would keep that cycle until a full garbage collection.
+    // Break the reference cycle between the visit and its streams, which would last until a full garbage collection.
     visit.calls.length = 0;
   }
 }

@@ -8,10 +8,10 @@ const REDIRECTS = [301, 302, 303, 307, 308];
 
 type Fetch = (input: RequestInfo | URL, init?: RequestInit) => Promise<Response>;
 
-/** The visit in which the team's `fetch` handler runs. */
+/** The context of the visitor's request that the team's `fetch` handler is serving. */
 export interface Site {
   readonly url: string;
-  /** Whether Cloudflare stands behind a plain `fetch`. */
+  /** Whether the code runs on Cloudflare, and not in the local run. */
   readonly isDeployed: boolean;
   throughMeridian(request: Request): Promise<Response>;
 }
@@ -28,7 +28,8 @@ export function withOwnSite(native: Fetch, siteNow: () => Site | undefined): Fet
   };
   return (input, init) => {
     const site = siteNow();
-    // Meridian itself sets this option. It may fetch a further segment while the team's code reads a body.
+    // `encodeResponseBody: "manual"` marks Meridian's own fetches, as of a further segment while the team's code reads
+    // a body. Leave those alone.
     if (site === undefined || init?.encodeResponseBody === "manual" || !isFor(site, input, init))
       return native(input, init);
     return (async () => send(site, new Request(input, init), 0, init))();

@@ -10,8 +10,8 @@ import { HOOK_HEADERS, mergeNotModified } from "../http/validate.ts";
 import { byteStream, copyHeaders, type View, withBody } from "./decoded.worker.ts";
 
 /**
- * The most characters of an origin's headers that are stored beside the hook's. A response with more is fetched in full
- * when it has expired.
+ * The maximum size of the origin's headers that are stored beside those from `fetchOrigin`. A response with more is
+ * fetched in full when it has expired.
  */
 const ORIGINAL_CHARACTERS = 8 * KiB;
 
@@ -26,7 +26,10 @@ export function wholeHeaders({ status, headers }: Response, original: HeadersLis
     : received;
 }
 
-/** Notes the origin's headers in internal headers of the hook's result. A cookie was meant for one response only. */
+/**
+ * Saves the origin's headers in internal headers of the hook's result, except Set-Cookie, which is meant for one
+ * response only.
+ */
 export function keepOriginal(original: HeadersList, result: Headers): void {
   const text = JSON.stringify([...original].filter(([name]) => name !== "set-cookie"));
   if (!(original.has("etag") || original.has("last-modified")) || text.length > ORIGINAL_CHARACTERS) return;
@@ -44,14 +47,14 @@ export function originalOf({ stored }: HookedAttempt): HeadersList | undefined {
   }
 }
 
-/** The view of a 304 or a 206. Its body cannot be read. */
+/** Presents a 304 or a 206 to the hook as a 200, whose body cannot be read. */
 export function asWhole(response: Response, original: HeadersList | undefined): View {
   const { status, headers } = response;
   const whole = wholeHeaders(response, original);
   const read = (): Promise<never> => Promise.reject(new Error("the origin has not sent the whole body"));
   const body = byteStream({ read, cancel: () => undefined });
   const shown = withBody(body, { status: 200, headers: [...whole] });
-  // The cache compares the origin's present tag with the stored one.
+  // Show the ETag that the origin has just sent, because the cache compares it with the stored one.
   if (headers.has("etag")) copyHeaders(["etag"], headers, shown.headers);
   const total = readContentRange(whole.get("content-range"))?.total;
   if (total !== undefined) shown.headers.set("content-length", `${total}`);
