@@ -7,7 +7,6 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { ShardId } from "../ring/known-rings.ts";
 import type { RegionHealth } from "../route/region-health.ts";
 
-/** Whether each of these regions is avoided as lost. */
 export const wereAllLost = (health: RegionHealth, regions: readonly RegionId[], now: EpochMillis): boolean =>
   regions.every((region) => health.avoided(region, now)?.because === "lost");
 

@@ -8,7 +8,7 @@ import type { Content, Referral } from "../tier/reply.ts";
 /** An error instead of a reply. `region`: the region that refused the request, if one did. */
 export type RegionFailure = RefusedRequest & { readonly region?: RegionId };
 
-/** The reply of a region or of its copy, or the error that a client gets instead. */
+/** A region's reply, possibly served from an edge's copy, or the error that the client gets instead. */
 export type RegionsReply = ((Content | Referral) & { readonly region: RegionId }) | RegionFailure;
 
 export const REGION_FAILURES = {
@@ -68,7 +68,6 @@ export const REGION_FAILURES = {
   ),
 } as const;
 
-/** The error for a request to which no region has replied. */
 export function failureOf(ended: Exclude<InOrder<unknown>, { readonly kind: "response" }>): RegionFailure {
   if (ended.kind === "lost") return ended.storage ? REGION_FAILURES.storageFailed : REGION_FAILURES.allLost;
   if (ended.kind === "overloaded") return { ...REGION_FAILURES.overloaded, region: ended.region };
