@@ -24,7 +24,7 @@ export class KnownRings {
     return { region, shard: this.of(config, region).owner(key) };
   }
 
-  /** Takes over the weights in a response from `region`, if there are any. */
+  /** Updates a region's ring from the shard weights in its response, if it sent any. */
   learn(region: RegionId, weights: readonly number[] | undefined): void {
     if (weights !== undefined) this.#learned.set(region, ringWith(region, weights));
   }

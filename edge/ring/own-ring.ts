@@ -22,7 +22,10 @@ export class OwnRing {
   #current: Ring;
   #before: Ring | undefined;
 
-  /** `described`: the same object until the description changes; undefined until there is one. */
+  /**
+   * `described` returns the hub's latest description of the ring, if any. It must return the same object until that
+   * changes.
+   */
   constructor(setup: ShardSetup, described: () => RegionRing | undefined) {
     this.#setup = setup;
     this.#described = described;
@@ -30,7 +33,6 @@ export class OwnRing {
     this.#current = this.#configured;
   }
 
-  /** The ring in force. */
   get current(): Ring {
     this.#read();
     return this.#current;
@@ -48,7 +50,6 @@ export class OwnRing {
     return this.#unlessOwn(this.current.owner(key));
   }
 
-  /** The other shards of the ring in force. */
   get otherShards(): readonly number[] {
     return [...new Array(this.current.shards).keys()].filter((shard) => shard !== this.#setup.shard);
   }
@@ -70,7 +71,7 @@ export class OwnRing {
     return Math.max(configured, this.#described()?.shards ?? 0);
   }
 
-  /** Whether responses may move between shards. */
+  /** Whether the ring is changing, so that responses may move between shards. */
   get isChanging(): boolean {
     return this.#described()?.isChanging === true;
   }
@@ -88,19 +89,18 @@ export class OwnRing {
 }
 
 /**
- * While a deployment removes a region, its shards still get requests. Each then owns every key for which it gets a
- * request.
+ * The region's ring according to the configuration. If a deployment has removed the region, its shards still get
+ * requests, so each gets a ring in which it owns every key.
  */
 const configuredRing = ({ config, region, shard }: ShardSetup): Ring =>
   config.regions[region] === undefined
     ? ringWith(region, [...new Array<number>(shard).fill(0), 1])
     : ringOf(config, region);
 
-/** The other shards of a shard's region. */
 export interface OtherShards {
   readonly ring: OwnRing;
   /** Sends a request to another shard of the region. `signal` cancels it. Never rejects. */
   readonly fetchFrom: (shard: number, request: TierRequest, signal?: CancelSignal) => Promise<ShardReply>;
-  /** Tells another shard what a request has shown. The report may be lost. */
+  /** Sends a finding to another shard. It may be lost. */
   readonly tell: (shard: number, report: SharingReport) => void;
 }

@@ -8,7 +8,9 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 import { addMillis, type EpochMillis, millis } from "../../config/runtime/units.ts";
 import type { Ring } from "./ring.ts";
 
-/** How long a hot key is spread over several shards after its owner requested that, and for how many keys. */
+/**
+ * How long a hot key is spread over several shards after its owner requested that, and the maximum number of such keys.
+ */
 const SPREAD_MILLIS = 60_000;
 const SPREAD_KEYS = 1_024;
 
@@ -21,7 +23,7 @@ export class SpreadKeys {
   /** The shards that serve each hot key, by region and the key's hash. */
   readonly #spread = new Map<string, Spread>();
 
-  /** The shard for a request: the owner, or one of the others, by a hash of the request's id. */
+  /** The shard for a request: the key's owner or, for a hot key, one of its shards chosen by the request's id. */
   shardFor(region: RegionId, ring: Ring, key: string, requestId: string, now: EpochMillis): number {
     const spread = this.#spread.size === 0 ? undefined : this.#spread.get(nameOf(region, key));
     if (spread === undefined || spread.until <= now) return ring.owner(key);
