@@ -33,7 +33,6 @@ export type InOrder<RegionResponse> =
       readonly region: RegionId;
     }
   | { readonly kind: "late" }
-  /** A region refused it because it is overloaded. */
   | { readonly kind: "overloaded"; readonly region: RegionId }
   /**
    * A region runs another release, which cannot handle the request. No further region is tried, because it may run that
@@ -63,7 +62,6 @@ export interface RegionQuestion<RegionResponse> {
 export const mustArriveOnce = ({ method, upload }: { readonly method: string; readonly upload?: unknown }): boolean =>
   upload !== undefined || !isIdempotent(method);
 
-/** The attempt to send a request to one region. */
 export interface Attempt {
   readonly region: RegionId;
   readonly sentAt: EpochMillis;
@@ -82,7 +80,7 @@ interface Observer {
 
 /** Tracks one request's attempts at the regions, and decides whether to try the next. The caller does the sending. */
 export class RegionOrder {
-  /** Each region must respond to a probe before it gets the request. */
+  /** Whether the request must not arrive twice, so that each region is probed first. */
   readonly once: boolean;
   readonly #left: RegionId[];
   readonly #observer: Observer;

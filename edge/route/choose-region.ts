@@ -15,7 +15,6 @@ import type { Config, Route } from "../../config/schema/schema.ts";
 import type { Place } from "./geo/place.ts";
 import { towardsShield } from "./towards-shield.ts";
 
-/** Why a region has its rank. */
 export type ChoiceReason = "preferred" | "nearest" | "fallback-unhealthy";
 
 export interface RegionChoice extends Trip {
@@ -33,8 +32,8 @@ export interface ChoiceInput {
   /** Regions that failed recently (region-health.ts). */
   readonly unhealthy: ReadonlySet<RegionId>;
   /**
-   * The trips from the client's data centre to each configured region, best first. By default they follow from the
-   * distances.
+   * The round trips from the client's data centre to each configured region, best first. By default they follow from
+   * the distances.
    */
   readonly trips?: readonly Trip[] | undefined;
 }
@@ -58,7 +57,7 @@ export function chooseRegion(input: ChoiceInput): RegionChoice[] {
   return choices.sort((a, b) => isLast(a.region) - isLast(b.region) || rankOf(a.region) - rankOf(b.region));
 }
 
-/** Trips estimated from the distances, best first; equal ones in the fixed order of regions. */
+/** Round trips estimated from the distances, best first; equal ones in the fixed order of regions. */
 function tripsByDistance({ place, config, shield }: ChoiceInput): readonly Trip[] {
   const trips = regionsOf(config).map((region): Trip => {
     const away = roundTrip(place.coordinates, regionPlace(config, region));

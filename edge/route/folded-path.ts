@@ -11,8 +11,8 @@ import { UNESCAPE_ROUNDS, unescapedOnce } from "../../config/runtime/url/unescap
 export const isPlain = (path: string): boolean => !/[%;\\]|\/\/|[. ](?:\/|$)/.test(path);
 
 /**
- * All readings of `path` (normalized, without query), without duplicates, itself included. At most 36 per round of
- * unescaping (`UNESCAPE_ROUNDS`); 12 if no escape stands for a control character, "?" or "#".
+ * All paths that an origin might take `path` (normalized, without query) to mean, itself included. At most 36 per round
+ * of unescaping (`UNESCAPE_ROUNDS`); 12 if no escape stands for a control character, "?" or "#".
  */
 export function readingsOf(path: string): ReadonlySet<string> {
   const readings = new Set<string>([path]);
@@ -34,8 +34,8 @@ export function readingsOf(path: string): ReadonlySet<string> {
 }
 
 /**
- * Whether every reading of `path` begins with `folder`: after it, `../a`, `..;/a`, `..%2Fa` or `%252e%252e%252fa` would
- * leave the folder for some origins.
+ * Whether `path` stays inside `folder` however an origin interprets it. For some origins, `../a`, `..;/a`, `..%2Fa` or
+ * `%252e%252e%252fa` leaves the folder.
  */
 export function isBelow(path: string, folder: string): boolean {
   if (!path.startsWith(folder)) return false;
@@ -45,8 +45,8 @@ export function isBelow(path: string, folder: string): boolean {
 }
 
 /**
- * The readings of a text that has a control character, "?" or "#": unchanged, cut off there (as a URL parser does, or a
- * C program at NUL), and with control characters removed (as some decoders do).
+ * The ways to interpret a path that has a control character, "?" or "#": unchanged, cut off there (as a URL parser
+ * does, or a C program at NUL), and with control characters removed (as some decoders do).
  */
 function withoutCutters(text: string): readonly string[] {
   const characters = Array.from(text);

@@ -32,7 +32,6 @@ export function matchRoute(routes: readonly Route[], subject: RouteSubject): Rou
 export const routeNamed = (config: Config, name: string): Route | undefined =>
   config.routes.find((route) => route.name === name);
 
-/** A route, prepared for matching. */
 export interface CompiledRoute {
   readonly route: Route;
   readonly hosts: (host: string) => boolean;
@@ -79,7 +78,6 @@ function requestTest({ host, method }: RouteSubject): (candidate: CompiledRoute)
 /** A host in lower case, without its port. */
 export const hostOf = memoized((host) => host.toLowerCase().replace(/:[0-9]*$/, ""));
 
-/** The compiled routes, cached for each list. */
 export const compiled = memoizedFor((routes: readonly Route[]): readonly CompiledRoute[] =>
   routes.map((route) => ({
     route,
@@ -95,7 +93,10 @@ const withHead = (methods: readonly string[]): ReadonlySet<string> =>
 /** A pattern in the spelling of a request's path: `/café/*` is requested as `/caf%C3%A9/...`. */
 export const normalizePath = (pattern: string): string => normalizePart(pattern);
 
-/** A normalized path or pattern, with those reserved characters unescaped that separate nothing in a path. */
+/**
+ * Unescapes the reserved characters that are no delimiters in a path, so that `/it%27s` matches `/it's`. `path` must be
+ * normalized.
+ */
 export const comparable = (path: string): string =>
   path.includes("%")
     ? path.replace(/%(?:2[146789BC]|3[ABD]|40)/g, (coded) => String.fromCharCode(Number.parseInt(coded.slice(1), 16)))

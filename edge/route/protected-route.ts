@@ -31,7 +31,7 @@ import { mayReplaceSitePassword, replacesSitePassword } from "./route-password.t
 export type RouteChoice =
   | { readonly kind: "route"; readonly route: Route }
   | { readonly kind: "none" }
-  /** Two routes protect different readings of the path, each in its own way. */
+  /** Depending on how the origin interprets the path, it belongs to different routes with different protections. */
   | { readonly kind: "ambiguous"; readonly routes: readonly Route[] };
 
 /**
@@ -49,7 +49,6 @@ export function possibleRoutes(
   ]);
 }
 
-/** The route for `subject`, whose path is normalized. */
 export function chooseRoute(
   routes: readonly Route[],
   subject: RouteSubject,
@@ -128,7 +127,8 @@ export function guardsBySlash(routes: readonly Route[], route: Route, subject: R
       if (!hasOwnGuard(guard) && keepsSiteGuards(route, guard, subject)) continue;
       if (firstMatch(folding.routes, subject, (one) => one.small(other)) !== guard) continue;
       const hasOwnRoute = folding.routes.some((one) => one.route === route && one.exact.has(path) && !one.small(other));
-      // Require the guard's origin: the site's page `/downloads` is no part of a bucket's `/downloads/*`.
+      // A guard on `/downloads/*` covers `/downloads` only if both have the same origin: a site's page is no part of a
+      // bucket.
       const isOfOrigin = (one: FoldedRoute): boolean => one.route.origin === guard.origin && one.small(path);
       if (!hasOwnRoute && (exact.has(other) || firstMatch(folding.routes, subject, isOfOrigin))) found.add(guard);
     }
@@ -145,10 +145,10 @@ const smallLetters = (text: string): string => text.toUpperCase().toLowerCase().
 const NONE: ReadonlySet<Route> = new Set();
 
 interface FoldedRoute extends CompiledRoute {
-  /** `folded` tests a reading of a path against the route's patterns, and `small` does so in lower case. */
+  /** `folded` tests one interpretation of a path against the route's patterns, and `small` does so in lower case. */
   readonly folded: (reading: string) => boolean;
   readonly small: (reading: string) => boolean;
-  /** The lower-case readings of its paths that have no `*`. */
+  /** All lower-case interpretations of the route's paths that have no `*`. */
   readonly exact: ReadonlySet<string>;
 }
 
@@ -160,7 +160,7 @@ interface Folding {
   readonly isSimple: boolean;
 }
 
-/** The protected routes among those that `matching` finds for the path's readings. */
+/** The protected routes that `matching` finds for any way in which an origin may interpret `path`. */
 function protectedReadings(
   routes: readonly Route[],
   path: string,
@@ -219,6 +219,6 @@ function readingsOfPattern(pattern: string, route: Route): string[] {
     unescapedOnce(text),
     ...(isProtected(route) ? readingsOf(normalizePath(text)) : []),
   ];
-  // An unescaped asterisk would look like the pattern's own.
+  // Drop forms in which `%2A` became `*`, which would act as a wildcard.
   return readings.filter((reading) => !reading.includes("*")).map((reading) => `${open}${reading}${end}`);
 }

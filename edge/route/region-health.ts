@@ -34,13 +34,13 @@ interface Pause {
   readonly because: AvoidedBecause;
   readonly from: EpochMillis;
   readonly until: EpochMillis;
-  /** When the last probe was sent, after `until`. */
+  /** When the region was last probed. Probes begin after `until`. */
   probedAt?: EpochMillis;
   hasRespondedToProbe?: true;
 }
 
 interface HealthRecord {
-  /** The last failure or slow response. */
+  /** When the region last failed or responded slowly. */
   troubledAt?: EpochMillis;
   /** When the first of the very slow responses in a row arrived. */
   verySlowSince?: EpochMillis | undefined;
@@ -61,10 +61,10 @@ export interface Heard {
 export class RegionHealth {
   readonly #regions = new Map<RegionId, HealthRecord>();
 
-  /** Records that a request is sent to the region. */
   requested(region: RegionId, now: EpochMillis): void {
     const known = this.#of(region);
-    // This request tries the region. The next pause begins at once, as if the request had failed.
+    // The region's pause is over, and this request tests it. Begin the next pause at once, so that other requests avoid
+    // the region until it responds.
     if (known.pause !== undefined && !isPaused(known.pause, now)) known.pause = nextPause(known.pause, now);
   }
 
@@ -89,13 +89,14 @@ export class RegionHealth {
       known.fastest = millis(Math.min(onTheWay, known.fastest ?? onTheWay));
       return;
     }
-    // Responses that were on the way together are slow for one reason, which may be over.
+    // Ignore a slow response whose request was sent before the last slow response or failure. Both probably had one
+    // cause, which may be over.
     if (known.troubledAt !== undefined && sentAt < known.troubledAt) return;
     known.troubledAt = at;
     if (onTheWay <= VERY_SLOW_FROM_MILLIS) known.verySlowSince = undefined;
     else known.verySlowSince ??= at;
-    // A sudden overload delays responses, too, but only until shedding has shortened the queue
-    // (edge/upstream/shedding.ts).
+    // Avoid only a region that stays slow. A sudden overload delays responses only until shedding has shortened the
+    // queue (edge/upstream/shedding.ts).
     const isSlowForLong = between(known.verySlowSince ?? at, at) >= VERY_SLOW_FOR_MILLIS;
     if (isSlowForLong || known.pause?.because === "slow") this.#avoid(known, "slow", at);
   }
@@ -118,7 +119,7 @@ export class RegionHealth {
     const pause = this.#regions.get(region)?.pause;
     if (pause === undefined || !isProbeDue(pause, now)) return undefined;
     pause.probedAt = now;
-    // A failure in the meantime begins another pause, which this response does not end.
+    // Mark only this pause as probed. A failure in the meantime begins another, which needs its own probe.
     return isAlive(region).then((hasResponded) => {
       if (hasResponded) pause.hasRespondedToProbe = true;
     });
@@ -158,7 +159,10 @@ export class RegionHealth {
   }
 }
 
-/** Each pause is twice as long as the one before, from `regionAvoidedMillis` up to `REGION_AVOIDED_MAX_MILLIS`. */
+/**
+ * The next period for which a region is avoided. It doubles each time, from `regionAvoidedMillis` up to
+ * `REGION_AVOIDED_MAX_MILLIS`.
+ */
 function nextPause(last: Pick<Pause, "count" | "since" | "because">, now: EpochMillis): Pause {
   const { count, since, because } = last;
   const pause = Math.min(EDGE_LIMITS.regionAvoidedMillis * 2 ** count, REGION_AVOIDED_MAX_MILLIS);

@@ -28,11 +28,10 @@ const FASTER_BY_PERCENT = 33;
 interface KnownTrip extends Trip {
   /** When the last response arrived; absent until one has. */
   readonly measuredAt?: EpochMillis;
-  /** The responses since the trip was last determined. */
+  /** The current measuring period: its start, its number of responses, and its fastest round trip. */
   readonly round?: { readonly since: EpochMillis; readonly responses: number; readonly fastest: Millis };
 }
 
-/** One measurement of the way to a region. */
 export interface TripSample {
   readonly region: RegionId;
   /** From the request to the response's headers, without the time that the region reports as its own. */
@@ -49,7 +48,6 @@ export class RoundTrips {
     return this.#known(centre, regions, shield);
   }
 
-  /** Adds a measurement to the trips from this data centre. */
   learn(centre: DataCentre, regions: readonly RegionId[], sample: TripSample, shield?: RegionId): void {
     const trips = this.#known(centre, regions, shield).map((trip) => {
       if (trip.region === sample.region) return measured(trip, sample);
@@ -62,7 +60,8 @@ export class RoundTrips {
     const known = this.#trips.get(keyOf(centre, shield));
     if (known !== undefined) return known;
     const expected = regions.map((region) => expectedTrip(centre, region));
-    // The shield sets only the first order. If it also weighed measurements, their jitter would move clients.
+    // The distance to the shield affects only the initial order. If it also weighted measured round trips, their jitter
+    // would move clients between regions.
     const ordered = towardsShield(expected, shield, (region) => REGIONS[REGIONS[region].runsIn ?? region].place);
     this.#trips.set(keyOf(centre, shield), ordered);
     return ordered;

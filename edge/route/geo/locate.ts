@@ -20,7 +20,7 @@ export interface CfPlace {
   readonly colo?: string | undefined;
 }
 
-/** Looks up an address. A City database has a point, which is more precise than the country's. */
+/** Looks up an IP address. MaxMind's City databases give coordinates as well as the country. */
 export type Database = (address: string) => AddressRecord | undefined;
 
 export interface LocateInput {
