@@ -14,8 +14,8 @@ import { rangeOf, segmentsOf } from "./segments.ts";
 import type { ServedBytes } from "./stored-share.ts";
 
 /**
- * The most segments that are requested ahead of a fast client. With the current segment and a probe, that makes the six
- * connections that the platform allows a request.
+ * The maximum number of segments that are requested ahead of a fast client. With the current segment and a probe, that
+ * makes the six connections that the platform allows a request.
  */
 export const SEGMENTS_AHEAD = 4;
 
@@ -28,14 +28,13 @@ export class SegmentError extends Error {
   }
 }
 
-/** A segment, open at its first byte. */
 export interface OpenedSegment {
   readonly source: ByteSource;
-  /** Whether its owner had it stored. */
+  /** Whether the segment's shard served it from its cache. */
   readonly isStored: boolean;
 }
 
-/** `ahead`: no reader is waiting for the segment yet. */
+/** How urgently a segment is needed. `ahead`: no reader is waiting for it yet. */
 export type Need = "now" | "ahead";
 
 /** Opens a segment; rejects with a `SegmentError`. */
@@ -50,10 +49,9 @@ interface OpeningSegment {
   isPending: boolean;
 }
 
-/** The segment that is being read. */
 interface CurrentSegment extends OpenedSegment {
   readonly index: number;
-  /** The next byte of the object that its source provides. */
+  /** The offset in the object of the next byte that `source` will return. */
   position: number;
   readonly isSecondAttempt: boolean;
 }
@@ -81,7 +79,7 @@ export function assemble(
   const ahead: OpeningSegment[] = [];
   let width = windowMode === "full-window" ? SEGMENTS_AHEAD : 1;
   let toRead = wanted.first;
-  /** The next byte for the reader. */
+  /** The offset in the object of the next byte to send. */
   let toSend = range.first;
   let current: CurrentSegment | undefined;
   let isClosed = false;
@@ -95,7 +93,7 @@ export function assemble(
     const arrived = (): void => {
       segment.isPending = false;
     };
-    // A reader that continues gets the error from `opened`; a reader that has left does not need it.
+    // Handle a rejection here too, in case the reader has left. A reader that continues gets the error from `opened`.
     opened.then(arrived, arrived);
     if (need === "ahead") readAheadBytes += set.size;
     ahead.push(segment);
@@ -153,7 +151,8 @@ export function assemble(
   };
   /** Reads a chunk of a segment, and returns its bytes that are due: none if they lie before `toSend`. */
   const readFrom = async (segment: CurrentSegment): Promise<Uint8Array> => {
-    // A reader that has taken a whole segment gets large chunks, while half of the share is left for reading ahead.
+    // Read stored segments after the first in large chunks, as long as read-ahead uses under half of the flights'
+    // memory.
     const isLarge = segment.isStored && segment.index > wanted.first && 2 * readAheadBytes < flightMemory.share;
     countChunk(isLarge ? EDGE_LIMITS.segmentReadBytes : 0);
     const chunk = await segment.source.read(isLarge ? chunkBytes : undefined);

@@ -15,7 +15,6 @@ export interface JoinPorts {
   readonly waitUntil: (work: Promise<unknown>) => void;
   /** The data centre's store; undefined where there is none. */
   store(admitted: Admitted): DataCentreStore | undefined;
-  /** The functions that request segments from a region's shards. */
   segmentOwners(serving: AdmittedRequest, region: RegionId): EdgeSegmentPorts;
 }
 
@@ -36,7 +35,8 @@ export function joinSegments(
   const { method, headers, admitted } = serving;
   const owners = ports.segmentOwners(serving, region);
   const { segments, details } = response.meta.head;
-  // Only a manifest that the edge has copied has a name.
+  // The name under which the data centre's store keeps the segments. It is set only if the edge has a copy of the
+  // manifest.
   const { segmentsName: name } = response;
   const store = name === undefined ? undefined : ports.store(admitted);
   const nearPorts = store && { store, now: owners.now, waitUntil: ports.waitUntil };

@@ -26,7 +26,9 @@ import { type FetchPart, resuming } from "./resume.ts";
 import { SEGMENT_REPLACED } from "./segments.ts";
 import { bytesWanted, type ServedBytes, segmentsWith, shareOf } from "./stored-share.ts";
 
-/** How long a response waits for a missing segment, which shows whether the object has been replaced. */
+/**
+ * How long a response waits for an uncached segment that is fetched early to see whether the object has been replaced.
+ */
 export const VERSION_CHECK_MILLIS = 2_000;
 
 /** The functions by which an edge gets one object's segments. */
@@ -91,7 +93,6 @@ export class LargeResponse {
     discard(manifest.body);
   }
 
-  /** The response, or an error in its place. */
   async begin(): Promise<UpstreamResponse | RefetchReason> {
     if (this.#isEdgeHit) return this.#beginNear();
     // Wait for both calls. Either may find the object replaced, which invalidates the manifest, and a fill that began
@@ -101,9 +102,8 @@ export class LargeResponse {
     if (survey.kind === "surveyed" && !this.#isOutlived(started)) return this.#released(started, started, survey.share);
     discard(started.response.body);
     if (survey.kind === "replaced") return this.#instead(survey);
-    // 1. The first segment is sent under a lease.
-    // 2. The lease expires during the survey, or before the first bytes arrive. A purge may be complete by now.
-    // 3. The segment's owner gets another request. It has the bytes by now, so this costs only the round trip.
+    // The first segment's lease has expired before the response could begin, and a purge may be complete by now.
+    // Request the segment again for a new lease. Its owner has it stored, so this costs only a round trip.
     for (let sends = 1; sends < EDGE_LIMITS.regionSends; sends += 1) {
       const again = await this.#start("owner");
       if (again.kind !== "begun") return this.#instead(again);
@@ -130,7 +130,7 @@ export class LargeResponse {
   async #beginNear(): Promise<UpstreamResponse | "not-near"> {
     const { head: manifest, ...meta } = this.#manifest.meta;
     const indexes = segmentsWith(manifest.segments, bytesWanted(this.#request, this.#manifest, manifest.segments));
-    // For a single segment, skip the list and read it directly.
+    // A single segment is read directly, without checking the store's list of segments.
     if (indexes.length > 1 && (await this.#ports.near?.listedAmong(indexes))?.size !== indexes.length)
       return "not-near";
     const started = await this.#start();
@@ -140,7 +140,10 @@ export class LargeResponse {
     return "not-near";
   }
 
-  /** Reads the first bytes of the object. Only their owner can renew the lease. */
+  /**
+   * Begins the response by reading its first bytes. `owner` skips the data centre's store, because only the segment's
+   * shard can renew the lease.
+   */
   async #start(from: "anywhere" | "owner" = "anywhere"): Promise<Start> {
     const { segment, onOpen, near, fetchFromOrigin } = this.#ports;
     const { meta } = this.#manifest;
@@ -150,7 +153,7 @@ export class LargeResponse {
     let first: BegunResponse["first"];
     let requested = 0;
     const open = async (index: number, need: Need): Promise<OpenedSegment> => {
-      // Segments that are requested together arrive in any order.
+      // Decide now which segment is the first, because concurrent ones arrive in any order.
       const isFirst = requested === 0;
       requested += 1;
       const stored = isFirst && from === "owner" ? undefined : near && (await near.open(index));
@@ -188,7 +191,7 @@ export class LargeResponse {
     const source = sourceOf(response.body);
     const taken: Uint8Array[] = [];
     try {
-      // A multipart body starts with the headers of its first part.
+      // Read twice if needed: a multipart body's first chunk holds only the part's headers.
       do taken.push((await source.read()) ?? new Uint8Array());
       while (first === undefined && taken.length < 2);
     } catch (cause) {
@@ -212,7 +215,7 @@ export class LargeResponse {
     const ranges = bytesWanted(this.#request, this.#manifest, segments);
     const indexes = segmentsWith(segments, ranges).slice(0, SHARD_LIMITS.surveyedSegments);
     const [index = 0, ...more] = indexes;
-    // Whether the first segment was stored is known when it arrives. The others are looked up.
+    // A single segment needs no look-up: its response shows whether it was stored.
     const question = segmentRequest(this.#request, this.#manifest, { index }, "now");
     const held = more.length === 0 ? new Set(indexes) : await this.#held(question, indexes);
     // Test the last missing segment. Abandoned downloads leave the first ones cached, so the last is the most likely to
@@ -272,7 +275,7 @@ export class LargeResponse {
     return this.#afterWait({ ...begun.response, meta: { ...meta, inSegments: true } });
   }
 
-  /** A response whose manifest is stored is not a hit if its bytes have to be fetched. */
+  /** The response's metadata. It reports no hit if the manifest was cached but the bytes must be fetched. */
   #metaOf(first: SegmentMeta | undefined, expected: ServedBytes | undefined): ResponseMeta {
     const { head: manifest, ...meta } = this.#manifest.meta;
     if (expected === undefined || first === undefined) return meta;

@@ -53,7 +53,7 @@ export function segmentRequest(
     headers: withoutConditionsAndRange(request.headers),
     context: {
       ...context,
-      // The origin's limiter admits a request that nobody waits for only when no other is queued.
+      // Mark a read-ahead as not awaited, so that the origin's limiter admits it only when no other request is queued.
       ...(need === "ahead" && { demand: { uses: context.demand?.uses ?? 0, waits: false } }),
       budgetMillis: millis(LIMITS.requestBudgetMillis),
       vector: join(context.vector, meta.vector ?? EMPTY_VECTOR),
@@ -74,8 +74,8 @@ export function segmentIn(result: UpstreamResult, requested: SegmentRequest): Op
 }
 
 /**
- * A shard's next tier, with a body for each manifest that the tier returns. A shard that stores the manifest never
- * reads that body. One that only passes the response on does, and each segment is then requested from the next tier.
+ * Wraps a shard's next tier, so that each manifest comes with a body, which requests the segments from that tier when
+ * it is read. Only a shard that forwards the response without storing it reads that body.
  */
 export const withBodies =
   (upstream: Upstream): Upstream =>

@@ -12,7 +12,10 @@ import type { DataCentreStore } from "../store/data-centre-store.ts";
 import type { SegmentSet } from "../tier/wire.ts";
 import { rangeOf } from "./segments.ts";
 
-/** Segments that one response looks for in the store. Each may cost two of the response's calls of the Cache API. */
+/**
+ * The maximum number of segments that one response looks up in the data centre's store. Each may cost two calls of the
+ * Cache API.
+ */
 export const STORE_SEGMENTS = 480;
 
 export interface NearPorts extends Holder {
@@ -78,7 +81,7 @@ export class NearSegments {
     return { read: () => read().catch(stalled), cancel };
   }
 
-  /** A segment from its owner, which is put into the store if that lacked it. */
+  /** Wraps a segment from its shard, so that it is written to the data centre's store if it was missing there. */
   storing(index: number, source: ByteSource): ByteSource {
     const { store, now } = this.#ports;
     const byteLength = this.#lengthOf(index);
@@ -88,7 +91,8 @@ export class NearSegments {
       const put = store.put(this.#nameOf(index), { head: "", body }, this.#storedFor);
       this.#inBackground(put.then((isWritten) => this.#seen.set(index, isWritten)));
     });
-    // A range may end within the segment. Its owner is sending the rest anyway.
+    // If the client's range ends within the segment, read the rest so that it can be stored. The shard is sending it
+    // anyway.
     const finish = async (): Promise<void> => {
       while (reservation.use() !== undefined) await collected.read();
     };
@@ -122,7 +126,7 @@ export class NearSegments {
     return new Set(record && (JSON.parse(record.head) as number[]));
   }
 
-  /** If the work fails, the segment is not stored. */
+  /** Runs the storing of a segment in the background, and ignores a failure. */
   #inBackground(work: Promise<unknown>): void {
     const ended: Promise<unknown> = Promise.allSettled([work]).then(() => this.#writing.delete(ended));
     this.#writing.add(ended);

@@ -55,7 +55,7 @@ export function segmentPorts(
       );
       return new Set((await Promise.all(queries)).flat());
     },
-    // A request ends with its client's connection. It has to last until the body has returned its memory.
+    // Keep the request alive after its client disconnects, until the body has released its memory.
     onOpen: (served) =>
       waitUntil?.(
         served.then((share) => {

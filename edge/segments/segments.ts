@@ -23,7 +23,7 @@ export const SEGMENT_BYTES = 1 * MiB;
  */
 export const WHOLE_BYTES = 1.75 * MiB;
 
-/** An owner's status when the object has been replaced, or a purge has invalidated its manifest. */
+/** The status of a shard's response to a segment request if the object was replaced, or its manifest was purged. */
 export const SEGMENT_REPLACED = 412;
 /** A shard's status when it does not have the segment, and was not to fetch it. */
 export const SEGMENT_ABSENT = 416;
@@ -111,7 +111,6 @@ export function mismatchOf({ status, headers }: ResponseHead, { etag, total }: S
   }
 }
 
-/** Whether an optional length is absent or equal to `length`. */
 const matchesLength = (value: string | undefined, length: number): boolean =>
   value === undefined || value === `${length}`;
 
