@@ -11,7 +11,7 @@ export default {
     // A zone usually redirects to https, but workers.dev has no setting for that.
     if (request.url.startsWith("http:")) return Response.redirect(request.url.replace("http:", "https:"), 308);
     const response = await meridian.fetch(request, env, ctx);
-    // The copy keeps the response's encoding and its WebSocket.
+    // Copy the response to make its headers mutable. The encoding and any WebSocket are kept.
     const hidden = new Response(response.body, response);
     hidden.headers.set("X-Robots-Tag", "noindex");
     return hidden;
