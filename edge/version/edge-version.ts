@@ -32,7 +32,6 @@ export interface VersionPorts {
   readonly compiled: Config;
   /** The edge's region in the local run. In production, an edge belongs to none. */
   readonly ownRegion: RegionId | undefined;
-  /** Keeps the invocation running until this is done, even if its client disconnects. */
   readonly waitUntil: (work: Promise<unknown>) => void;
   /** Queries a shard of the region. Undefined if it does not respond. Never rejects. */
   queryVersion(region: RegionId, request: VersionRequest): Promise<VersionTold | undefined>;
@@ -53,10 +52,10 @@ export class EdgeVersion {
   #newest: VersionRecord | undefined;
   /** Whether no region has responded to the last query. */
   #areRegionsSilent = false;
-  /** When the latest request was sent to which a shard has responded without naming another version. */
+  /** When the current version was last confirmed, measured by when the confirming request was sent to a shard. */
   #confirmedAt = 0;
   #requestedAt = 0;
-  /** How often shards were queried for the version, and which of these queries led to the present one. */
+  /** The number of version queries sent to shards, and the sequence number of the query whose result is in use. */
   #questionCount = 0;
   #adoptedQuestion = 0;
 
@@ -64,7 +63,10 @@ export class EdgeVersion {
     this.#now = now;
   }
 
-  /** The configuration for a request that arrives now. `colo`: the data centre; the first request decides. */
+  /**
+   * The configuration for a request that arrives now. The first request's data centre (`colo`) decides which region's
+   * version the edge follows.
+   */
   config({ compiled, ownRegion }: VersionPorts, colo?: string): EdgeConfig {
     if (this.#current?.compiled !== compiled) {
       const region = ownRegion ?? nearestRegion(regionsOf(compiled), dataCentre(colo ?? ""));
@@ -94,7 +96,8 @@ export class EdgeVersion {
   heard(sentAt: EpochMillis, named: VersionId | undefined, ports: VersionPorts): boolean {
     const isSame =
       named === undefined || named === this.#current?.config.handledUnder.version || ports.isUnusable(named);
-    // Until the edge has taken over another version, it must not use the present one for requests that no shard checks.
+    // If the shard names another version, leave the current one unconfirmed, so that requests which reach no shard stop
+    // using it.
     if (isSame) this.#confirm(sentAt);
     this.#rememberNewest(isSame ? this.config(ports).handledUnder.version : named, sentAt, ports);
     return isSame;
@@ -146,7 +149,10 @@ export class EdgeVersion {
     this.#areRegionsSilent = true;
   }
 
-  /** Remembers the version that a shard has confirmed or named, and tells the data centre once the edge has it. */
+  /**
+   * Remembers the version that a shard has confirmed or named, and writes it to the data centre's store once the edge
+   * uses it.
+   */
   #rememberNewest(version: VersionId, sentAt: EpochMillis, ports: VersionPorts): void {
     this.#areRegionsSilent = false;
     const confirmedAt = epochMillis(Math.max(sentAt, this.#newest?.confirmedAt ?? 0));
@@ -158,7 +164,7 @@ export class EdgeVersion {
       this.#storeInDataCentre({ ...this.#newest, content: this.#contents.get(this.config(ports)) }, ports);
   }
 
-  /** No region responds. The edge takes over its data centre's version if that is newer. */
+  /** Adopts the version in the data centre's store if it is newer. Called when no region responds. */
   async #adoptStored(before: EdgeConfig, ports: VersionPorts): Promise<void> {
     const store = ports.versionStore();
     // mutant: data-centres-version-ignored, with undefined
@@ -166,7 +172,8 @@ export class EdgeVersion {
     const own = this.#newest;
     if (record === undefined || (own !== undefined && !isLater(record, own))) return;
     this.#newest = { ...record, confirmedAt: epochMillis(Math.max(record.confirmedAt, own?.confirmedAt ?? 0)) };
-    // A shard's response to any later query outranks the record.
+    // Reuse the last adopted query's number, so that a shard's response to any later query overrides the stored
+    // version.
     await this.#adopt({ v: 1, ...record }, this.#adoptedQuestion, before, ports);
   }
 
@@ -212,7 +219,6 @@ export class EdgeVersion {
   }
 }
 
-/** The first response from any shard; undefined if none responds. */
 function firstResponse(responses: readonly Promise<VersionTold | undefined>[]): Promise<VersionTold | undefined> {
   return new Promise((resolve) => {
     const handled = responses.map((pending) => pending.then((response) => response && resolve(response)));

@@ -12,10 +12,9 @@ import type { Config } from "../../config/schema/schema.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 import type { WholeVersion } from "./known-versions.ts";
 
-/** Versions of the configuration that an isolate remembers as unusable. */
+/** The maximum number of configuration versions that an isolate remembers as unusable. */
 const UNUSABLE_VERSIONS = 16;
 
-/** Versions that this isolate's release cannot use. */
 const unusable = new Set<VersionId>();
 
 export const isUnusable = (id: VersionId): boolean => unusable.has(id);
@@ -76,7 +75,7 @@ export async function readVersion(
 ): Promise<Config | undefined> {
   const known = validated.get(content);
   if (known !== undefined) return known;
-  // Loaded here, because without such a version an isolate needs no schema (control-plane/worker.ts).
+  // Import lazily: an isolate that uses only the deployed configuration needs no schema (control-plane/worker.ts).
   const { configOfVersion } = await import("../../config/version/settings.ts");
   const result = configOfVersion(configOf(env), id, content);
   if (result.kind === "valid") {

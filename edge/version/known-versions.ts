@@ -24,7 +24,10 @@ export interface WholeVersion {
 
 export class KnownVersions {
   readonly #compiled: Config;
-  /** The least recently used first: a version in use must stay, or purges miss what is stored by its key rules. */
+  /**
+   * The known versions, least recently used first. One in use must not be evicted, or purges would miss responses
+   * stored under its key rules.
+   */
   readonly #versions = new Map<VersionId, WholeVersion>();
   readonly #onSpelling: () => void;
 

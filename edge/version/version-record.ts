@@ -13,14 +13,17 @@ const RETENTION_MILLIS = millis(365 * 86_400_000);
 /** The pause between an isolate's writes. The first is short, because another isolate may be writing the prior version. */
 const FIRST_PAUSE_MILLIS = 10_000;
 const PAUSE_MILLIS = 60_000;
-/** The hosts whose last write an isolate remembers. One that is forgotten costs a write. */
+/**
+ * The maximum number of hosts for which an isolate remembers when it last wrote the record. Forgetting one costs an
+ * extra write.
+ */
 const MAX_HOSTS = 1_024;
 /** The largest configuration that a record holds, leaving room for its metadata. */
 const CONTENT_BYTES = STORE_RECORD_BYTES - 4 * KiB;
 
 export interface VersionRecord {
   readonly version: VersionId;
-  /** Absent for the compiled version, and for one that is too large for the store. */
+  /** The version's settings. Absent for the compiled version, and for one that is too large for the store. */
   readonly content?: VersionContent | undefined;
   /** The version that the edge used before. The clocks of two isolates cannot order records that are seconds apart. */
   readonly follows?: VersionId | undefined;
@@ -59,7 +62,7 @@ export class RecordWriter {
 
 function put(store: DataCentreStore, { content, ...head }: VersionRecord): Promise<boolean> {
   const whole = new TextEncoder().encode(content && JSON.stringify(content));
-  // A version that is too large for the store must still replace the one before.
+  // Write an oversized version without its content, so that it still replaces the previous record.
   const body = whole.byteLength > CONTENT_BYTES ? new Uint8Array() : whole;
   return store.put(NAME, { head: JSON.stringify(head), body }, RETENTION_MILLIS);
 }
