@@ -1,5 +1,5 @@
 // Clients at several places that send requests at a steady rate, whether or not earlier ones have had a response. A
-// response's time counts from when its request was due, so a CDN that stops for a while does not hide that.
+// response's time counts from when its request was due, so a stall of the CDN shows in the measured times.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Pool } from "undici";
@@ -12,7 +12,7 @@ import { type ChaosSample, type Received, receivedOf } from "./timeline.ts";
 
 /** How long a client waits for a response before it gives up. */
 const TIMEOUT_MILLIS = 15_000;
-/** Connections of all clients together: enough for a rate of 50 a second while no response arrives. */
+/** The connection limit of all clients together. It is enough for 50 requests a second while no response arrives. */
 const MAX_CONNECTIONS = 1_000;
 /** The most bytes that a client reads of a response. */
 const BODY_BYTES = 4 * MiB;

@@ -47,7 +47,10 @@ export async function causeFaults(clients: SteadyClients, options: ChaosOptions)
   return phases;
 }
 
-/** Waits for every call, even if one fails: one that begins a fault must not arrive after the one that ends it. */
+/**
+ * Waits for every call, even if one fails. Otherwise a call that begins a fault could arrive after the call that ends
+ * it.
+ */
 async function all(calls: readonly Promise<void>[]): Promise<void> {
   const failed = (await Promise.allSettled(calls)).find((result) => result.status === "rejected");
   if (failed !== undefined) throw failed.reason;

@@ -3,10 +3,7 @@
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import type { CacheOutcome } from "../latency/observation.ts";
 
-/**
- * What a client got: from a cache, fresh or stale; from the origin; an error of the origin or of Meridian (5xx); or
- * nothing.
- */
+/** The kind of response that a client got: fresh from a cache, stale, from the origin, a 5xx error, or none. */
 export type Received = "cache" | "stale" | "origin" | "error" | "nothing";
 
 export const RECEIVED: readonly Received[] = ["cache", "stale", "origin", "error", "nothing"];
@@ -36,8 +33,8 @@ export interface PhaseReport {
   readonly median: Millis;
   readonly slowest: { readonly took: Millis; readonly place: string };
   /**
-   * From the beginning of the fault until the end of the last request that failed or took longer than a second. 0 if
-   * there was none.
+   * The time from the beginning of the fault until the end of the last request that failed or took longer than a
+   * second. 0 if there was none.
    */
   readonly disturbedFor: Millis;
 }
