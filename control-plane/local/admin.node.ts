@@ -21,7 +21,10 @@ const CLOCK_MILLIS = 3_600_000;
 
 export interface RegionStatus {
   readonly region: RegionId;
-  /** `down`: it was stopped. `restarting`: it crashed and is being restarted. `failed`: it crashed too often. */
+  /**
+   * The region's state. `down`: it was stopped. `restarting`: it crashed and is being restarted. `failed`: it crashed
+   * too often.
+   */
   readonly state: "live" | "drained" | "down" | "restarting" | "failed";
   readonly edge: string;
   readonly pid?: number;
@@ -66,7 +69,7 @@ export function createAdmin(token: string, controls: Controls): Server {
 
 const digest = (text: string): Buffer => createHash("sha256").update(text).digest();
 
-/** Compares digests, which have equal length, in constant time. */
+/** Whether a request has the admin token. Digests have equal length, so they can be compared in constant time. */
 const isAllowed = (request: IncomingMessage, token: string): boolean =>
   timingSafeEqual(digest(request.headers.authorization ?? ""), digest(`Bearer ${token}`));
 

@@ -16,8 +16,8 @@ export interface LauncherAddress {
 }
 
 /**
- * Sends a request to a launcher. Rejects with the launcher's own words if it refuses, and with advice if there is no
- * response. Changes may take as long as the start of a region.
+ * Sends a request to a launcher. Rejects with the launcher's message if it refuses, and with advice if there is no
+ * response. A POST may take as long as the start of a region.
  */
 export async function callLauncher(
   { admin, token = "" }: LauncherAddress,

@@ -56,7 +56,7 @@ interface Member {
 
 type ProcessFault = "frozen" | "disk-full" | "wrong-clock";
 
-/** Created by `launch`. Every method may be called at any time; after `stop` nothing runs. */
+/** A local run's processes, links and servers. Every method may be called at any time; after `stop` nothing runs. */
 export class Cluster implements Controls {
   readonly #parts: Parts;
   readonly #regions = new Map<RegionId, Member>();
@@ -103,19 +103,17 @@ export class Cluster implements Controls {
     return this.#stopped !== undefined;
   }
 
-  /** The edges' own addresses. */
+  /** The URL of each region's edge, which bypasses the front door. */
   get edges(): Readonly<Partial<Record<RegionId, string>>> {
     return Object.fromEntries(this.regions().map(({ region, edge }) => [region, edge]));
   }
 
-  /** One region's process. Throws if it is not in this run. */
   region(id: RegionId): LocalRegion {
     const found = this.#regions.get(id);
     if (found === undefined) throw new Error(`region ${id} is not in this run`);
     return found.process;
   }
 
-  /** The link from `from` to `to`. Throws if there is none. */
   link(from: RegionId, to: LinkEnd): Link {
     const found = this.cables.links.get(linkName(from, to));
     if (found === undefined) throw new Error(`there is no link from ${from} to ${to} in this run`);
@@ -127,7 +125,7 @@ export class Cluster implements Controls {
     this.#regions.set(process.id, { place, process, supervised, faults: new Set() });
   }
 
-  /** The process with the data of the team's own bindings, if it has any. It starts and stops with the regions. */
+  /** The process that stores the data of the team's own bindings, such as KV. It starts and stops with the regions. */
   get bindingServer(): BindingServer | undefined {
     return this.#bindingServer;
   }
@@ -176,7 +174,7 @@ export class Cluster implements Controls {
     return [...this.#regions.values()].filter(isListening).map(({ process }) => process);
   }
 
-  /** Each region's place and state, by which the doors choose a region. */
+  /** Each region's place and state, by which the local proxies choose a region. */
   doors(): Door[] {
     return [...this.#regions].map(([region, { place }]) => ({ region, place, state: this.#doorOf(region) }));
   }
@@ -210,7 +208,6 @@ export class Cluster implements Controls {
     return this.#stopped;
   }
 
-  /** Suspends or resumes a region's process. Its connections stay open meanwhile. */
   freeze(region: RegionId, signal: "SIGSTOP" | "SIGCONT"): boolean {
     const pid = this.#regions.get(region)?.process.pid;
     if (pid === undefined) return false;
@@ -311,7 +308,7 @@ export class Cluster implements Controls {
     }
   }
 
-  /** Rewrites `run.json`. Writes are sequential, so that the last state remains. */
+  /** Rewrites `run.json`. Writes are sequential, so that an older state never overwrites a newer one. */
   record(): Promise<void> {
     const write = (): Promise<void> | undefined => (this.isStopping ? undefined : this.#record());
     const failed = ({ message }: Error): void =>
@@ -348,7 +345,6 @@ export class Cluster implements Controls {
     });
   }
 
-  /** Whether a region is live, drained or down. */
   #doorOf(region: RegionId): Door["state"] {
     if (this.#regions.get(region)?.process.pid === undefined) return "down";
     return this.#drained.has(region) ? "drained" : "live";
@@ -404,7 +400,7 @@ export class Cluster implements Controls {
 
 const isListening = ({ process, faults }: Member): boolean => process.pid !== undefined && !faults.has("frozen");
 
-/** Words a process's loss, restart or failure as an event for the user. */
+/** Turns a process's exit, restart or failure into an event for the user. */
 function supervisionEvent(name: string, region: RegionId | undefined, event: SupervisionEvent): LaunchEvent {
   switch (event.kind) {
     case "lost": {

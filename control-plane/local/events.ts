@@ -36,5 +36,5 @@ export type Activity =
       /** The code of Meridian's own refusal or error, such as `no-route`. */
       readonly code?: string | undefined;
     }
-  /** A `console.log` or the like of own code. */
+  /** A line that the team's own code has logged. */
   | { readonly kind: "log"; readonly text: string };

@@ -12,7 +12,7 @@ import type { Child } from "./supervision/supervised.node.ts";
 
 const MAIN = moduleFile("origin/example/main.node.ts");
 
-/** Where the shop and its copy listen. */
+/** The ports of the example shop's two servers. */
 interface ExamplePorts {
   readonly port: number;
   readonly copyPort: number;
@@ -27,7 +27,6 @@ export class ExampleOrigin implements Child {
   readonly #onLost: (why: string) => void;
   #child: ChildProcess | undefined;
 
-  /** `onLost` is called if the process exits by itself. */
   constructor(ports: ExamplePorts, logFile: string, onLost: (why: string) => void) {
     this.url = `http://127.0.0.1:${ports.port}`;
     this.#ports = ports;
@@ -35,7 +34,6 @@ export class ExampleOrigin implements Child {
     this.#onLost = onLost;
   }
 
-  /** Undefined while the process is not running. */
   get pid(): number | undefined {
     return this.#child?.pid;
   }
@@ -74,7 +72,7 @@ export class ExampleOrigin implements Child {
 
   #spawn(): ChildProcess {
     const { port, copyPort } = this.#ports;
-    // The origin works without a log, for example if the disk is full.
+    // If the log cannot be opened, as on a full disk, the origin runs without it.
     const log = openLog(this.#logFile)?.descriptor;
     const output = log ?? "ignore";
     const child = spawn(process.execPath, [MAIN, "--port", `${port}`, "--copy-port", `${copyPort}`], {

@@ -22,7 +22,7 @@ export function findStateFolder(folder: string): string {
 /** The admin token of the installation nearest to `folder`; undefined before its first start. */
 export const readAdminToken = (folder: string): string | undefined => tokenIn(findStateFolder(folder));
 
-/** The current run, or one whose launcher was killed; undefined if there is none. */
+/** The record of the current run, or of one whose launcher was killed; undefined if there is none. */
 export const readRun = (folder: string): RunRecord | undefined => runIn(findStateFolder(folder));
 
 function tokenIn(stateFolder: string): string | undefined {
@@ -63,7 +63,7 @@ export function localSite(api: string, folder: string): string | undefined {
   return run?.control === api ? run.frontDoor : undefined;
 }
 
-/** A run that is active, and its launcher. */
+/** An active local run's record, with functions that call its launcher. */
 export interface LocalRun {
   readonly run: RunRecord;
   /** Calls the launcher's endpoint. Rejects with a message for the user. */

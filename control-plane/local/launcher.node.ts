@@ -70,7 +70,10 @@ import type { RunSettings, StartedFrom } from "./state/state-files.ts";
 import { DEFAULT_STATE_FOLDER, StateFolder } from "./state/state-folder.node.ts";
 import { lossNotices } from "./supervision/loss-notices.node.ts";
 
-/** How many origins can be added or moved before the regions must restart. Each takes two ports per region. */
+/**
+ * The number of spare origin bindings, which let a reload add or move origins without a restart. Each takes two ports
+ * per region.
+ */
 const SPARE_WAYS = 8;
 
 export interface LaunchOptions {
@@ -100,7 +103,7 @@ export interface LaunchOptions {
   /** Another script for the regions, for tests of the launcher itself. */
   readonly workerEntry?: string;
   /**
-   * Fixes whether the regions use timeouts, if their script has decided that. By default they are on during faults and
+   * The regions' timeout mode, if their script has a fixed one. By default, timeouts are on only during faults and
    * experiments.
    */
   readonly waits?: Waits;
@@ -117,13 +120,13 @@ export interface LaunchOptions {
    * state folder.
    */
   readonly stubs?: Stubs;
-  /** Called when the regions have joined, before the doors open. */
+  /** Called once the regions' hubs have joined, before clients can connect. */
   readonly beforeOpening?: (cluster: Cluster) => Promise<void>;
   readonly onEvent?: (event: LaunchEvent) => void;
   readonly onActivity?: ((activity: Activity) => void) | undefined;
 }
 
-/** The decisions made before anything starts. */
+/** A run's resolved settings, such as its regions and ports, decided before anything starts. */
 export interface Plan {
   readonly options: LaunchOptions;
   readonly config: Config;
@@ -149,7 +152,9 @@ export interface Launched {
   plan: Plan;
   script: Script;
   readonly ownLines: OwnLines;
-  /** Called with the outcome of each request at the front door. */
+  /**
+   * Takes each request's outcome at the front door. After a 502 to 504, it checks whether the origins can be reached.
+   */
   recheck?: ReturnType<typeof recheckOrigins>;
 }
 
@@ -191,7 +196,8 @@ async function start(plan: Plan): Promise<Launched> {
     const originStarted = plan.wantsExample ? addExampleOrigin(cluster, plan) : undefined;
     const { bundle = bundleProject, workerEntry = LOCAL_ENTRY, configFile } = plan.options;
     const bundled = withCode(plan, (options) => bundle(workerEntry, configFile, options));
-    // Wait for both, so that a failure of one does not stop the run while the other is in progress.
+    // Wait for the example origin and the bundle, so that one's failure does not stop the run while the other is in
+    // progress.
     await Promise.allSettled([originStarted, bundled]);
     const [next] = await Promise.all([bundled, originStarted]);
     step(`bundled the Worker (${Math.round(next.script.code.length / 1024)} KiB) and read the address database`);
@@ -283,7 +289,9 @@ export function usePlan(run: Launched, plan: Plan): void {
     run.cluster.distantOrigin = { hostname: url.hostname, ...(assumedIn && { assumedIn }) };
 }
 
-/** Makes the plan. Throws `CannotLaunch` if a route has no region. */
+/**
+ * Resolves the options into a `Plan`. Throws `CannotLaunch` if a route's `residency` excludes all of the run's regions.
+ */
 export function settle(options: LaunchOptions): Plan {
   const regions = options.regions ?? Object.keys(options.config.regions).filter(isRegionId);
   const unservable = unservableRoutes(options.config, regions);
@@ -494,7 +502,7 @@ function activityOf(
   return { kind: "request", method, target, status: handed.status, took, cacheStatus, code };
 }
 
-/** The origin that the direct door leads to: by default that of the last route, which should match everything. */
+/** The origin that clients reach without the CDN: by default that of the last route, which should match everything. */
 function directOrigin(config: Config, name = "", clientHost?: string): DirectOrigin & EmulatedOrigin {
   const chosen = Object.hasOwn(config.origins, name) ? name : config.routes.at(-1)?.origin;
   const origin = config.origins[chosen ?? ""] ?? Object.values(config.origins)[0];
@@ -513,6 +521,5 @@ function stepTimer(onEvent: (event: LaunchEvent) => void): (step: string) => voi
   };
 }
 
-/** The user's variables and secrets in a plan. */
 export const bindingsOf = ({ config, declared, options }: Plan): GivenBindings =>
   givenBindings(config, declared, { ...process.env, ...options.secrets }, options.env, options.stubs?.methods);

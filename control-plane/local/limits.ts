@@ -8,7 +8,7 @@ export const LOCAL_LIMITS = {
    * adds.
    */
   doorResponseHeadBytes: DELIVERED_HEADER_BYTES,
-  /** How long the front door tries an unresponsive edge last. */
+  /** How long an unresponsive edge stays last in the order in which the front door tries edges. */
   silentEdgeMillis: 5_000,
   /**
    * How long a region may take to start before the launcher reports a failure. An error in the runtime shows at once,

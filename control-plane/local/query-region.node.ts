@@ -1,5 +1,5 @@
-// The launcher's own requests to a region's control API: its health, and the drained regions. Failures are values,
-// since regions are stopped and started.
+// The launcher's own requests to a region's control API: its health, and the drained regions. Failed queries do not
+// throw, since regions are stopped and started.
 
 import { createHmac } from "node:crypto";
 import { TOKEN_IMPORT_PATH } from "../../config/legacy/tokens.ts";
@@ -13,10 +13,7 @@ import { coversAll, type Vector } from "../purge/vector.ts";
 const macOf = (clusterKey: string, command: string): string =>
   createHmac("sha256", clusterKey).update(command).digest("base64url");
 
-/**
- * Whether the region behind a control port is healthy: its API responds, and its hub accepts purges. Otherwise the
- * reason.
- */
+/** Returns `well` if a region's control API responds and its hub accepts purges. Otherwise returns what is wrong. */
 export async function queryHealth(controlPort: number): Promise<"well" | { readonly lacks: string }> {
   try {
     const response = await fetch(`http://127.0.0.1:${controlPort}/v1/health`);
@@ -25,7 +22,7 @@ export async function queryHealth(controlPort: number): Promise<"well" | { reado
     const { status, detail } = JSON.parse(said) as { readonly status?: string; readonly detail?: string };
     return status === "degraded" ? { lacks: detail ?? "its hub accepts no purges" } : "well";
   } catch (error) {
-    // No response, or not the API's: the caller retries.
+    // The API did not respond, or not with JSON. The caller retries.
     return { lacks: `its control API does not respond (${(error as Error).message})` };
   }
 }

@@ -1,6 +1,6 @@
-// Changes a run while its doors stay open. Routes and origins change in the running regions, as a version. Everything
-// else restarts the regions, while new requests wait at the doors. Invariant: after a restart that fails, the regions
-// run as they did before it. The caller makes one change at a time.
+// Changes a local run while its proxies keep accepting connections. Routes and origins change in the running regions,
+// as a version. Everything else restarts the regions, while new requests wait in the proxies. Invariant: after a
+// restart that fails, the regions run as they did before it. The caller makes one change at a time.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
@@ -25,12 +25,15 @@ import { takeWays } from "./link/origin-ways.node.ts";
 import { sendReload } from "./query-region.node.ts";
 import type { LocalRegion } from "./region.node.ts";
 
-/** How long a restart waits for the requests in progress at each door. New ones wait meanwhile. */
+/** How long a restart waits for the requests in progress at each proxy. New ones wait meanwhile. */
 const FINISH_MILLIS = 10_000;
 /** How long a reload waits for each region to switch to a new version. A region that is cut off switches later. */
 const TAKE_OVER_MILLIS = 5_000;
 
-/** The settings that differ between two plans, and that no version can change. */
+/**
+ * The names of the settings that differ between two plans and that need a restart, because `config apply` cannot change
+ * them.
+ */
 export function fixedChanges(before: Plan, after: Plan): string[] {
   const of = ({ options: { config, written }, regions }: Plan): Readonly<Record<string, unknown>> => {
     const { origins: _origins, routes: _routes, actions: _actions, ...fixed } = config;
@@ -43,8 +46,8 @@ export function fixedChanges(before: Plan, after: Plan): string[] {
 }
 
 /**
- * Whether a plan could be applied as a version. A start tolerates a missing secret or an oversized configuration, but a
- * version does not.
+ * Whether a plan could be applied at run time, as a version of the configuration. A start tolerates a missing secret or
+ * an oversized configuration, but a version does not.
  */
 const canBeVersion = (plan: Plan): boolean =>
   bindingsOf(plan).missing.length === 0 && whyTooLarge(plan.config) === undefined;
@@ -110,7 +113,8 @@ export async function restart(
   // Keeping `settingsName` keeps the version in use valid, and with it the cache keys of its routes.
   const plan = canBeVersion(next.plan) ? { ...next.plan, settingsName: run.plan.settingsName } : next.plan;
   await startExample(cluster, plan);
-  // The control door closes last, because an origin may send a purge before it responds to a request in progress.
+  // Requests to the control API are held last, because an origin may send a purge before it responds to a request in
+  // progress.
   await barriers.front.close(FINISH_MILLIS);
   await barriers.control.close(FINISH_MILLIS);
   try {

@@ -52,10 +52,9 @@ export interface Wiring {
 }
 
 export interface RuntimeOptions {
-  /** `unused` is the port that Miniflare itself listens on. It identifies the process. */
+  /** `unused` is the port that Miniflare itself listens on. Its number identifies the process in a command line. */
   readonly ports: { readonly unused: number };
   readonly script: Script;
-  /** The user's variables and secrets. */
   readonly variables: Variables;
   /** The user's compatibility flags. */
   readonly flags: readonly string[];
@@ -90,7 +89,7 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
     this.options = options;
   }
 
-  /** For messages, such as `region weur`. */
+  /** The process's name in messages, such as `region weur`. */
   abstract get name(): string;
   /** Runs before each start of the process. */
   protected abstract prepare(): Promise<RuntimeWorker>;
@@ -104,7 +103,6 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
     return `=${HOST}:${this.options.ports.unused}`;
   }
 
-  /** Undefined while the process is down. */
   get pid(): number | undefined {
     return this.#pid;
   }
@@ -164,7 +162,7 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
     const miniflare = this.#miniflare;
     this.#miniflare = undefined;
     this.#pid = undefined;
-    // If the runtime never started, Miniflare reports the cause again; the start has already reported it.
+    // An error is only logged: after a failed start, `dispose` repeats the cause that was already reported.
     await miniflare?.dispose().catch((error: Error) => this.note(`its end: ${error.message}`));
     if (miniflare !== undefined) await this.cleanUp();
     this.#log?.close();
@@ -186,7 +184,7 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
       host: HOST,
       port: ports.unused,
       cf: false,
-      // Otherwise the runtime does not report a rejection in `waitUntil`.
+      // Without `verbose`, the runtime does not report a rejection in `waitUntil`.
       verbose: wiring !== undefined,
       unsafeTriggerHandlers: wiring !== undefined,
       log: new CrashLog(onLost),
@@ -249,7 +247,10 @@ const SCRIPT_NAMES: ReadonlyMap<unknown, string> = new Map([
   ["file:///bundle/worker.js", "file:///bundle/worker.js"],
 ]);
 
-/** Responds to the runtime's request for a module that its configuration lacks. The new registry sends it as a POST. */
+/**
+ * Responds to the runtime's request for a module that its configuration lacks. With the flag `new_module_registry`,
+ * that request is a POST.
+ */
 async function moduleAt(request: ModuleRequest, script: string): Promise<Response> {
   const specifier =
     request.method === "POST"
