@@ -1,7 +1,7 @@
-// The rules by which wrangler builds a Worker, as options for the bundler that wrangler uses too. They apply only to a
-// team's own code. **Decided: wrangler itself does not build it.** It has no interface for that but `deploy --dry-run`,
-// which would add seconds to each save and each test, and it cannot read sources in UTF-16.
-// test/scenario/like-wrangler.test.ts builds the same imports with both, and compares what they do.
+// wrangler's rules for building a Worker, as esbuild options. They apply only to a team's own code. **Decided: wrangler
+// itself does not build that code.** Its only interface for that is `deploy --dry-run`, which would add seconds to each
+// save and each test, and it cannot read sources in UTF-16. test/scenario/like-wrangler.test.ts builds the same imports
+// with both, and compares what they do.
 
 import { hash } from "node:crypto";
 import { builtinModules } from "node:module";

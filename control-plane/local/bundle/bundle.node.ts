@@ -24,7 +24,7 @@ export { COMPATIBILITY } from "../../package/wrangler-file.node.ts";
 /** The bundled script that a region runs. Without a team's own code, only `code` is set. */
 export interface Script extends Built {
   readonly wasm?: WasmModules;
-  /** The digest of the team's `fetchOrigin`. */
+  /** The digest of the team's code, if that has a `fetchOrigin` hook. */
   readonly hook?: string | undefined;
   readonly warning?: string | undefined;
 }
@@ -116,7 +116,7 @@ const warningAbout = (decoder: OwnDecoder | undefined): string | undefined =>
 export const ownWorkerOf = (configFile: string): string =>
   resolve(dirname(configFile === EXAMPLE_CONFIG ? DEFAULT_CONFIG : configFile), "meridian.worker.ts");
 
-/** Bundles `entry`, with the team's own Worker in front if there is one. Rejects like `runBundler`. */
+/** Bundles `entry`, with the team's own Worker in front if there is one. Rejects on a build error. */
 export async function bundleProject(
   entry: string,
   configFile: string | undefined,
@@ -134,7 +134,7 @@ export async function bundleProject(
 /** Like `bundleProject`, but then stops the bundler's process to free its memory. For callers that bundle only once. */
 export const bundleAndStop: typeof bundleProject = (...what) => bundleProject(...what).finally(stop);
 
-/** Bundles `entry` without a team's code. `plugins` take precedence over the usual ones. Rejects like `runBundler`. */
+/** Bundles `entry` without a team's code. `plugins` run before the built-in ones. Rejects on a build error. */
 export const bundleWorker = async (
   entry: string,
   plugins: readonly Plugin[] = [],

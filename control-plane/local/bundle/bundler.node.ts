@@ -14,7 +14,7 @@ const MAP_BEGINS = "//# sourceMappingURL=data:application/json;base64,";
 /** Returns a module's code with its source map inlined. */
 export const withMap = ({ code, map }: Built): string => (map === undefined ? code : code + MAP_BEGINS + map);
 
-/** Rejects with the bundler's own messages if the source does not build. */
+/** Bundles `entry` in memory. Rejects with esbuild's messages on a build error. */
 export async function runBundler(entry: string, options: BuildOptions): Promise<Built> {
   try {
     const result = await build({

@@ -43,7 +43,7 @@ const withoutMeridian: Plugin = {
   setup: ({ onResolve }) => onResolve({ filter: /^meridian(?:[/:]|$)/ }, () => ({ external: true })),
 };
 
-/** Builds the code in `ownFile`. `plugins` take precedence over the usual ones. Rejects like `runBundler`. */
+/** Builds the code in `ownFile`. `plugins` run before the built-in ones. Rejects on a build error. */
 export async function buildOwnCode(
   ownFile: string,
   settings: BuildSettings = {},
@@ -87,7 +87,7 @@ export async function hookDigest(ownFile: string, settings?: BuildSettings): Pro
   return buildOwnCode(ownFile, { ...settings, keepNames: false }).then(digestOfHook, () => randomUUID());
 }
 
-/** Combines a hook's digest and its variables into one digest. The order of the variables does not matter. */
+/** Combines the digest of the `fetchOrigin` hook with the team's variables, whose order does not matter. */
 export const withVariables = (
   digest: string | undefined,
   variables: Readonly<Record<string, unknown>>,
