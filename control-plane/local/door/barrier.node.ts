@@ -1,5 +1,5 @@
-// Holds a door's new requests while the regions restart, and knows when those in progress have ended. A client then
-// sees a slow response, and no error. The door's limit on connections bounds the requests that wait.
+// Holds a local proxy's new requests while the regions restart, and knows when those in progress have ended. A client
+// then sees a slow response, and no error. The proxy's limit on connections bounds the requests that wait.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 

@@ -20,7 +20,7 @@ import { type Handed, hand, handUpgrade, type ProxyPassage } from "./proxy.node.
 import { abandonedPurge, purgeIn, type UnseenPurge } from "./refused-purges.node.ts";
 import { requestTarget } from "./request-target.ts";
 
-/** How long a connection beyond `DOOR_CONNECTIONS` may take to read its refusal. */
+/** How long an excess connection (beyond `DOOR_CONNECTIONS`) stays open, so that its client can read the 503. */
 const REFUSED_CONNECTION_MILLIS = 1_000;
 /**
  * The maximum size of a request's line and headers. It is more than `REQUEST_HEADER_BYTES` and a URL, so that the edge
@@ -28,8 +28,8 @@ const REFUSED_CONNECTION_MILLIS = 1_000;
  */
 export const DOOR_REQUEST_HEAD_BYTES = 112 * KiB;
 /**
- * The most client connections that a door serves. Up to `DOOR_CONNECTIONS_REFUSED` more get a 503, and the rest are
- * closed. Each takes a file descriptor, and another while its request is at a region.
+ * The maximum number of client connections that a proxy serves. Up to `DOOR_CONNECTIONS_REFUSED` more get a 503, and
+ * the rest are closed. Each takes a file descriptor, and another while its request is at a region.
  */
 export const DOOR_CONNECTIONS = 12_288;
 const DOOR_CONNECTIONS_REFUSED = 1_024;
@@ -46,7 +46,7 @@ export interface DoorOptions {
    * the door's.
    */
   readonly onUnseenPurge?: (purge: UnseenPurge, port: number) => void;
-  /** The most simultaneous client connections; DOOR_CONNECTIONS by default. */
+  /** The connection limit; `DOOR_CONNECTIONS` by default. */
   readonly connections?: number;
 }
 
@@ -60,8 +60,8 @@ export function createDoor(options: DoorOptions): Server {
     if (purge !== undefined && address !== null) options.onUnseenPurge?.(purge, address.port);
   };
   const server: Server = createServer(
-    // No timeout, because of uploads and event streams: the far end has its own. Only WebSocket handshakes are
-    // upgrades; other requests that offer one get a plain response (RFC 9110 section 7.8).
+    // No timeout, because of uploads and event streams: the target has its own. Only WebSocket handshakes are upgrades;
+    // other requests that offer one get a plain response (RFC 9110 section 7.8).
     {
       requestTimeout: 0,
       noDelay: true,
@@ -73,7 +73,7 @@ export function createDoor(options: DoorOptions): Server {
     },
     async (request, response) => {
       if (refused.has(request.socket)) return;
-      // Connections may break at any time; release what belongs to them.
+      // If the connection breaks, destroying the response releases its resources.
       request.on("error", () => response.destroy());
       response.on("error", () => response.destroy());
       lingerAfterResponse(request, response);
@@ -218,7 +218,7 @@ const CODES: Readonly<Record<number, readonly [code: string, proxyError: string]
   503: ["unreachable", "destination_unavailable"],
 };
 
-/** The `Proxy-Status` errors of special problem codes. Other problems get their status's default from `CODES`. */
+/** The `Proxy-Status` error for each problem code that is not its status's default in `CODES`. */
 const SPECIAL_ERRORS = {
   "too-many-connections": "connection_limit_reached",
   "lost-on-the-way": "connection_terminated",
@@ -237,14 +237,14 @@ function problemOf(name: string, status: number, detail: string, special?: keyof
       ["Content-Type", "application/problem+json"],
       ["Cache-Control", "no-store"],
       ["Proxy-Status", `${name}; error=${proxyError}`],
-      // Otherwise the rest of an unread body would be parsed as the next request.
+      // Without closing, the rest of an unread body would be parsed as the next request.
       ["Connection", "close"],
       ...(status === 503 ? [["Retry-After", "1"] as const] : []),
     ],
   };
 }
 
-/** The problem for a request that could not be parsed. */
+/** The error response for a request that could not be parsed. */
 function errorOf(name: string, { code = "" }: NodeJS.ErrnoException): DoorProblem {
   if (code === "HPE_HEADER_OVERFLOW") {
     const detail = `The request line and headers exceed ${DOOR_REQUEST_HEAD_BYTES} bytes.`;
@@ -275,7 +275,7 @@ function refuse(response: ServerResponse, { status, headers, body }: DoorProblem
 
 /** Opens a server on 127.0.0.1. Returns its port. Throws `PortInUse` if the port is unavailable. */
 export async function openOn(server: Server, port: number, purpose = "door"): Promise<number> {
-  // With Node's default of 511, most clients of a crowd would have to connect again, after pauses that double.
+  // With Node's default backlog of 511, most clients in a burst would have to reconnect, after pauses that double.
   server.listen({ port, host: "127.0.0.1", backlog: DOOR_CONNECTIONS });
   try {
     await once(server, "listening");
@@ -287,7 +287,6 @@ export async function openOn(server: Server, port: number, purpose = "door"): Pr
   return typeof address === "object" && address !== null ? address.port : port;
 }
 
-/** Closes a server and every connection to it. */
 export async function closeDoor(server: Server): Promise<void> {
   if (!server.listening) return;
   const closed = once(server, "close");

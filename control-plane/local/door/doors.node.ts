@@ -77,8 +77,8 @@ export function createFrontDoor(surroundings: Surroundings, onHanded?: DoorOptio
     barrier: surroundings.barriers?.front,
     choose: (request) => {
       const place = placeOf(request, surroundings);
-      // A WebSocket bypasses the emulated data centre, which delays only the start of a message. The door applies the
-      // whole distance to the region instead.
+      // A WebSocket bypasses the emulated data centre, which delays only the start of a message. The front door adds
+      // the whole delay between client and region instead.
       const centre = request.headers.upgrade?.toLowerCase() === "websocket" ? undefined : nearestDataCentre(place);
       const targets = nearestFirst(place, surroundings.doors())
         .map((door): ProxyTarget => {
@@ -124,7 +124,7 @@ export function createControlDoor(
   });
 }
 
-/** The direct door's target. */
+/** An origin that clients can reach without the CDN, for measurements. */
 export interface DirectOrigin {
   readonly url: URL;
   /** The `Host` that the origin gets; by default that of `url`. */
@@ -133,7 +133,10 @@ export interface DirectOrigin {
   readonly place: Coordinates | undefined;
 }
 
-/** The door to the origin without the CDN, at the client's own distance. `Meridian-Origin` may name the origin. */
+/**
+ * Creates the proxy that leads to the origin without the CDN, over the client's emulated distance. The header
+ * `Meridian-Origin` may select the origin.
+ */
 export function createDirectDoor(
   surroundings: Surroundings,
   origin: (name?: string, clientHost?: string) => DirectOrigin,
@@ -164,7 +167,8 @@ export function signClient(
   nowMillis: number,
   scheme?: "http" | "https",
 ): string {
-  // A dual-stack socket reports IPv4 clients as mapped IPv6 addresses; a zone has no meaning beyond this machine.
+  // A dual-stack socket reports IPv4 clients as mapped IPv6 addresses; an IPv6 zone id has no meaning beyond this
+  // machine.
   const plain = address.replace(/^::ffff:(?=\d+\.)/i, "").replace(/%.*$/, "");
   const assertion = { address: plain, timestampMillis: nowMillis, scheme };
   const signature = createHmac("sha256", clusterKey).update(signedText(assertion)).digest("base64url");

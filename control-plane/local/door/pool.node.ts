@@ -1,5 +1,5 @@
-// The connections that the doors of a local run share, by undici. A connection returns to the pool after a complete
-// response; if its request is aborted, it is reset, so that the far end stops working on it.
+// The undici connection pool that a local run's proxies share. A connection returns to the pool after a complete
+// response; if its request is aborted, it is reset, so that the target stops working on it.
 
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
@@ -10,7 +10,7 @@ import { LOCAL_LIMITS } from "../limits.ts";
 /** One pool for all doors, created on first use. Idle connections do not keep the process alive. */
 let pool: Agent | undefined;
 export const openPool = (): Agent => {
-  // The pool sets no timeouts, because the far end has its own.
+  // The pool sets no timeouts, because the target has its own.
   pool ??= new Agent({
     allowH2: false,
     headersTimeout: 0,
@@ -52,6 +52,6 @@ function resetsWhenDestroyed<Opened extends Socket>(socket: Opened): Opened {
 export function closePool(): void {
   const ended = pool?.destroy();
   pool = undefined;
-  // Pending requests report the failure themselves.
+  // The error is ignored, because pending requests report it themselves.
   ended?.catch(() => undefined);
 }

@@ -19,7 +19,7 @@ const NOTICED_METHODS = 8;
 const COUNTING_MILLIS = 5_000;
 const COUNTED_AT_ONCE = 16;
 
-/** A purge that no edge has seen. */
+/** A site's purge request, such as `BAN`, that arrived at the front door but reached no edge. */
 export interface UnseenPurge {
   readonly method: string;
   readonly target: string;

@@ -12,8 +12,8 @@ export type RequestTarget =
 
 /**
  * Reads a request's target and its Host lines at a door on `port`. Invalid are: a scheme other than http, a user name,
- * a missing host, a port that is neither the door's nor 80, and any number of Host headers but one. That includes
- * HTTP/1.0, since no route would match without a host.
+ * a missing host, a port that is neither the door's nor 80, and any number of Host headers but one. Even HTTP/1.0 needs
+ * Host, since no route would match without a host.
  */
 export function requestTarget(target: string, hosts: readonly string[], port: number): RequestTarget {
   if (hosts.length !== 1)

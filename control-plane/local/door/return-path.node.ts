@@ -9,7 +9,7 @@ import { DelayStream } from "../link/delay-stream.node.ts";
 import { endToEnd } from "./end-to-end-headers.ts";
 
 export interface ResponseSource {
-  /** The emulated round-trip time between the client and the source. */
+  /** The emulated round-trip time between the client and the responding server. */
   readonly roundTrip: Millis;
 }
 

@@ -23,8 +23,8 @@ export function noteResponse(target: Endpoint): void {
 }
 
 /**
- * Calls `onSilent` unless the target shows a sign of life within the times in LIMITS. Returns a function that stops
- * watching.
+ * Probes the target after `LIMITS.aliveProbeAfterMillis`, and calls `onSilent` if it has hung. Returns a function that
+ * stops watching.
  */
 export function watch(target: Endpoint, onSilent: () => void): () => void {
   let isWatching = true;
