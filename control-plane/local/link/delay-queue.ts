@@ -35,7 +35,7 @@ export class DelayQueue<Item> {
     this.#delay = delay;
   }
 
-  /** Removes and returns what is due, in order; nothing while on hold. */
+  /** Removes and returns the items that are due, in order; none while the queue is on hold. */
   takeDue(now: number): Item[] {
     if (this.#onHold) return [];
     const firstLater = this.#items.findIndex((held) => held.dueAt > now);

@@ -5,7 +5,7 @@ import { Transform, type TransformCallback } from "node:stream";
 import { bytes, MiB, type Millis, millis } from "../../../config/runtime/units.ts";
 import { DelayQueue } from "./delay-queue.ts";
 
-/** Bytes in flight in each direction of an emulated connection: 150 ms at 28 MB/s, more than a shop needs. */
+/** The limit of bytes in flight in each direction of an emulated connection. It allows 28 MB/s at 150 ms. */
 const LINK_BYTES = 4 * MiB;
 /** The extra delay of a lost packet: TCP's minimum retransmission timeout on most systems. */
 const RETRANSMISSION_MILLIS = 200;

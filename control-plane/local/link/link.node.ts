@@ -13,7 +13,7 @@ import type { OriginAddress } from "../../site/origin-address.node.ts";
 import { DelayStream } from "./delay-stream.node.ts";
 import { readOnAfterFailedWrite } from "./early-response.node.ts";
 
-/** Concurrent connections over one link: far more than workerd opens, so only a bug would reach it. */
+/** The connection limit of one link. It is far more than workerd opens, so only a bug would reach it. */
 const LINK_CONNECTIONS = 4_096;
 /** How long a link waits for an origin's TLS handshake: less than the default wait for a response. */
 const LINK_HANDSHAKE_MILLIS = 15_000;
@@ -30,7 +30,7 @@ export interface Impairment {
 }
 
 export interface LinkOptions extends OriginAddress {
-  /** The delay in each direction. Connections to the link's `short` port have none. */
+  /** The delay in each direction. It does not apply to the port from `listen("short")`. */
   readonly oneWay: Millis;
   /**
    * Whether a refused connection gets a 521 response instead of a reset. Failover must know that the origin has not
@@ -127,7 +127,6 @@ export class Link {
     return this.#connections.size;
   }
 
-  /** Closes every connection and stops listening. */
   async close(): Promise<void> {
     for (const connection of this.#connections) this.#reset(connection);
     await Promise.all(this.#servers.splice(0).map((server) => once(server.close(), "close")));

@@ -14,12 +14,15 @@ import { type OriginWay, planWays } from "./origin-ways.node.ts";
 /** The end of a link: a region, or an origin by its name. */
 export type LinkEnd = RegionId | `origin:${string}`;
 
-/** The links, and for each region the local port of each service binding. */
+/** A run's emulated network: its links, and for each region the local port of each service binding. */
 export interface Cabling {
   readonly links: ReadonlyMap<string, Link>;
   readonly ways: readonly OriginWay[];
   readonly bindings: Readonly<Record<string, Readonly<Record<string, number>>>>;
-  /** For each region, the bindings that its emulated data centres call, and the places behind them. */
+  /**
+   * For each region: the binding that its emulated data centres call in place of each usual one, and the location of
+   * that binding's target.
+   */
   readonly destinations: Readonly<Record<string, Destinations>>;
 }
 

@@ -39,7 +39,7 @@ function endsOf(config: Config): { readonly end: OriginEnd; readonly place: Coor
  */
 export function planWays(config: Config, spares: number): OriginWay[] {
   const used = endsOf(config).map((way) => ({ ...way, binding: originBinding(way.end.name), links: new Map() }));
-  // A spare name cannot collide with an origin's binding, which is all in upper case.
+  // The lower-case `spare` avoids collisions, since origins' bindings are all in upper case.
   const spare = Array.from({ length: spares }, (_, index): OriginWay => {
     const { place } = used[index % used.length] as OriginWay;
     return { binding: `ORIGIN_spare_${index}`, place, links: new Map() };
