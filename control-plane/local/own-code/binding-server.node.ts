@@ -1,6 +1,6 @@
-// The runtime with the data of a team's own bindings, and with its Durable Objects. It runs only if wrangler's file
-// declares some. **Decided: it is separate from the regions**, so that all regions see the same data whichever of them
-// is lost or frozen.
+// The workerd process that stores the data of a team's own bindings, such as KV, and runs the team's Durable Objects.
+// It runs only if wrangler's file declares some. **Decided: it is separate from the regions**, so that all regions see
+// the same data whichever of them is lost or frozen.
 
 import { existsSync } from "node:fs";
 import { mkdir, realpath, rm, writeFile } from "node:fs/promises";
@@ -55,7 +55,10 @@ export class BindingServer extends Runtime<BindingServerOptions> {
   }
 }
 
-/** Keeps the data out of git. Removes the lock and the records of a killed run, for which Miniflare would wait. */
+/**
+ * Creates the bindings' data folder, which git ignores. Removes the lock and registry entries of a killed run, for
+ * which Miniflare would wait.
+ */
 async function prepareFolders(folder: string, registry: string): Promise<void> {
   await mkdir(folder, { recursive: true });
   if (!existsSync(join(folder, ".gitignore"))) await writeFile(join(folder, ".gitignore"), "*\n");

@@ -48,7 +48,7 @@ export async function readBindings(ownFile: string, before: ReadBindings): Promi
     unread = `${shown(anyWranglerFile)} does not deploy Meridian, so your code gets nothing from it. npx meridian deploy --dry-run writes ${shown(file)}`;
   if (folder !== project && anyWranglerFile === undefined && existsSync(join(project, ".dev.vars")))
     unread = `your code gets nothing from ${shown(join(project, ".dev.vars"))}: wrangler looks for it beside ${shown(file)}`;
-  // wrangler reads no `.env` if there is a `.dev.vars`. One that only Meridian has written does not count.
+  // wrangler reads no `.env` if there is a `.dev.vars`. A `.dev.vars` with only Meridian's secrets is exempt.
   const last = hasOnlyOwnSecrets(folder) ? -1 : files.indexOf(join(folder, ".dev.vars"));
   const [used, [hidden]] = last < 0 ? [files, []] : [files.slice(0, last + 1), files.slice(last + 1)];
   if (hidden !== undefined) unread = `your code gets nothing from ${shown(hidden)}, because .dev.vars takes its place`;

@@ -8,20 +8,18 @@ import { originBinding } from "../../../config/schema/origin-binding.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { secretNames } from "../../../config/schema/secrets.ts";
 
-/** Texts or JSON values, by name. */
+/** A Worker's variables or secrets by name, as texts or JSON values. */
 export type Variables = Readonly<Record<string, unknown>>;
 
 /** The method names of each binding that a test has replaced, by the binding's name. */
 export type StubMethods = Readonly<Record<string, readonly string[]>>;
 
 export interface DeclaredBindings {
-  /** Variables and secrets. */
   readonly variables: Variables;
   /** The names in `secrets.required` of wrangler's file. */
   readonly required: readonly string[];
   /** The type of each binding, by its name. */
   readonly types: Readonly<Record<string, string>>;
-  /** Compatibility flags. */
   readonly flags: readonly string[];
   readonly ownBuild?: BuildSettings | undefined;
   readonly emulated?: Emulated | undefined;
@@ -57,7 +55,7 @@ export interface GivenBindings {
 const DEPLOYED = ["CLUSTER_KEY", "API_TOKENS", "SHARD", "HUB", "METER", "VERSION", "MERIDIAN_CONTROL_HOST"];
 const LOCAL = /^(?:MERIDIAN_|PEER_|GEO$)/;
 
-/** `environment` has the launcher's environment variables. */
+/** Merges the user's bindings from wrangler's files, the launcher's `environment` and a test. */
 export function givenBindings(
   config: Config,
   declared: DeclaredBindings,
@@ -107,7 +105,10 @@ const picked = <Value>(
   isIncluded: (name: string) => boolean,
 ): Record<string, Value> => Object.fromEntries(Object.entries(all).filter(([name]) => isIncluded(name)));
 
-/** The emulated bindings with these names, and the team's own classes. Undefined if none is left. */
+/**
+ * Keeps the emulated bindings that `isIncluded` accepts, and the team's own Durable Object classes. Undefined if none
+ * is left.
+ */
 function only(emulated: Emulated, isIncluded: (name: string) => boolean): Emulated | undefined {
   const options = Object.entries(emulated.options).map(
     ([option, named]) => [option, picked(named, isIncluded)] as const,

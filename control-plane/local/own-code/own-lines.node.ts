@@ -10,7 +10,7 @@ import { moduleFile, withDocumentPaths } from "../../package/locations.node.ts";
 import type { Script } from "../bundle/bundle.node.ts";
 import { Repetition, type RuntimeLine } from "../supervision/runtime-lines.ts";
 
-/** The most characters of an exception that the screen shows. The region's log has all of it. */
+/** The length at which an exception is cut off on the screen. The region's log has all of it. */
 const EXCEPTION_CHARACTERS = 500;
 
 const IN_SCRIPT = /\bworker\.js:(\d+):(\d+)/g;
@@ -41,7 +41,7 @@ export class OwnLines {
     this.#notify = notify;
   }
 
-  /** Sets the script that the following lines come from. */
+  /** Sets the script whose source map applies to later log lines. */
   use({ map }: Script): void {
     this.#map = map;
     this.#said = new Repetition();
@@ -52,7 +52,7 @@ export class OwnLines {
     return text.replaceAll(IN_SCRIPT, (place, line, column) => this.#placeOf(line, column) ?? place);
   }
 
-  /** Reports a line if it is about own code, and returns whether it is. */
+  /** Reports a log line to the user if it is about the team's own code. Returns whether it is. */
   take({ level, message }: RuntimeLine): boolean {
     const logged = readLogLine(message);
     if (logged?.message === "own code changed a URL") {
