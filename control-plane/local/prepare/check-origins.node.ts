@@ -8,9 +8,12 @@ import type { Config } from "../../../config/schema/schema.ts";
 import { connectionError } from "../../site/connection-errors.ts";
 import { type OriginAddress, originAddress } from "../../site/origin-address.node.ts";
 
-/** How long a start waits for a connection to an origin: beyond this its first clients would give up too. */
+/** The timeout for a test connection to an origin. Clients would give up after this long too. */
 const ORIGIN_CHECK_MILLIS = 3_000;
-/** How long a run waits until it checks the origins again, while clients get errors: two messages a minute. */
+/**
+ * The minimum interval between checks of the origins while clients get errors. The user sees at most two notices a
+ * minute for each origin.
+ */
 const ORIGIN_RECHECK_MILLIS = 30_000;
 
 /** Returns a message for each origin that cannot be reached. */

@@ -19,7 +19,6 @@ import { repeatedKeys } from "./repeated-keys.node.ts";
 /** The configuration used without `--config`. */
 export const DEFAULT_CONFIG: string = PROJECT.configuration;
 
-/** The example shop's configuration file. */
 export const EXAMPLE_CONFIG: string = moduleFile("config/example.config.ts");
 
 /** The project's configuration file, or the example's until there is one. */
@@ -60,7 +59,7 @@ export async function readConfiguration(
   }
 }
 
-/** Loads the file at `path`. Never rejects. */
+/** Reads and validates the configuration at `path`. Never rejects. */
 export async function loadConfiguration(path: string): Promise<LoadedConfig> {
   const file = resolve(path);
   const read = await readConfiguration(file);
@@ -80,7 +79,10 @@ export function noticesOf({ config, input, repeated }: Extract<LoadedConfig, { k
   return [...upgradeSettings(input).notices, ...size, ...withoutEffect(config, repeated)];
 }
 
-/** The notices about settings without effect. A generated list repeats one mistake, so only the first are listed. */
+/**
+ * The notices about settings without effect. Only the first few are listed, since a generated list may repeat one
+ * mistake many times.
+ */
 export function withoutEffect(config: Config, repeated: readonly string[]): readonly string[] {
   const all = [...repeated, ...settingWarnings(config)];
   const more = all.length - LIMITS.problemErrors;

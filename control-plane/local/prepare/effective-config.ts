@@ -17,12 +17,11 @@ export function startedFrom({ origins }: Config, settings: RunSettings, file: st
 
 type Changeable = Pick<Config, "origins" | "routes">;
 
-/** The addresses of the example origin and its copy in configurations, regardless of their ports in a run. */
+/** The URLs by which a configuration names the example shop's two servers. A run may move them to other ports. */
 const EXAMPLE_ORIGINS = [portPlan(DEFAULT_FRONT_DOOR)].flatMap(({ exampleOrigin, exampleCopy }) =>
   [exampleOrigin, exampleCopy].map((port) => `http://127.0.0.1:${port}`),
 );
 
-/** Whether an origin of the configuration is the example origin or its copy. */
 export const isExampleOrigin = ({ url }: Origin): boolean => EXAMPLE_ORIGINS.includes(new URL(url).origin);
 
 export function effectiveConfig(config: Config, settings: RunSettings): Config {
@@ -52,7 +51,7 @@ export function effectiveSettings(file: Changeable, settings: RunSettings & Part
 function localAliases(frontDoor: number): Config["aliases"] {
   const { edges } = portPlan(frontDoor);
   const ports = [frontDoor, ...Object.values(edges)];
-  // The doors use http, whose URLs omit port 80.
+  // The local run uses http, whose URLs omit port 80.
   const at = (host: string, port: number): string => (port === 80 ? host : `${host}:${port}`);
   const site = at("127.0.0.1", frontDoor);
   const hosts = ports.flatMap((port) => [at("127.0.0.1", port), at("localhost", port), at("[::1]", port)]);

@@ -5,7 +5,6 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 
-/** An unavailable port and its purpose. */
 export class PortInUse extends Error {
   readonly port: number;
 
@@ -53,7 +52,7 @@ async function listenOn(port: number): Promise<Server | undefined> {
     await once(server, "listening");
     return server;
   } catch {
-    // In use, or not allowed.
+    // The port is in use, or binding it is not allowed.
     return undefined;
   }
 }

@@ -8,8 +8,8 @@ export const DEFAULT_FRONT_DOOR = 8787;
 export const FRONT_DOOR_RANGE = { min: 1025, max: 65_535 - 14 - REGION_IDS.length } as const;
 
 /**
- * The blocks of ports for tests, one for each run. Runs in different blocks also get different internal ports
- * (free-ports.node.ts): that range is equally large, and a run's offset in it follows from its front door.
+ * The blocks of ports for tests, one for each run. Runs in different blocks also get different internal ports, because
+ * `holdFreePort` begins its search at an offset that follows from the front door's port.
  */
 export const TEST_BLOCKS = { first: 12_001, ports: 40, count: 100 } as const;
 
@@ -17,7 +17,7 @@ export interface PortPlan {
   readonly frontDoor: number;
   readonly control: number;
   readonly exampleOrigin: number;
-  /** The second copy of the example origin. */
+  /** The port of the example shop's second server. */
   readonly exampleCopy: number;
   readonly edges: Readonly<Record<RegionId, number>>;
 }

@@ -38,7 +38,7 @@ export interface RegionCount {
   readonly leftOut: readonly RegionId[];
 }
 
-/** Picks from `configured`, in its order, as many regions as fit into `available` memory; at least one. */
+/** Picks as many `configured` regions as fit into `available` memory, at least one. The result keeps their order. */
 export function regionsThatFit(
   configured: readonly RegionId[],
   available: Bytes,

@@ -14,7 +14,7 @@ export async function repeatedKeys(files: Iterable<string>): Promise<string[]> {
 }
 
 async function repeatedIn(file: string): Promise<string[]> {
-  // Imported here, so that commands which read no configuration do not load it.
+  // esbuild is imported here, so that commands which read no configuration do not load it.
   const { transform } = await import("esbuild");
   const { warnings } = await transform(sourceOf(file), { loader: /ts$/i.test(file) ? "ts" : "js" });
   return warnings

@@ -16,7 +16,7 @@ import { effectiveSettings } from "./effective-config.ts";
 export type SettingsFile =
   /**
    * `fixed` has the file's settings that need a deployment to change. If the file has `regions`, it is a whole
-   * configuration, so the defaults are included too.
+   * configuration, so `fixed` also has the defaults of omitted settings.
    */
   | {
       readonly kind: "settings";

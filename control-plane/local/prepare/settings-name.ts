@@ -25,7 +25,8 @@ export function settingsName(written: ConfigInput, run: RunSettings): string {
     ),
     routes: written.routes.map((route) => filled(route, EARLIER_DEFAULTS.route)),
   });
-  // A configuration that is invalid with the old defaults never ran on that release, so there is no old name to match.
+  // A configuration that is invalid with the old defaults never ran on release 35d78f91, so no earlier hash has to
+  // match.
   if (earlier.kind === "invalid") return nameOfCompiled(written);
   const { origins, routes } = effectiveSettings(earlier.config, run);
   const backups = Object.entries(origins)
