@@ -32,7 +32,10 @@ export interface UsableSource {
 
 export type ConfigSource = (UsableSource | Unusable) & { readonly stamps: Stamps };
 
-/** Loads the file at this absolute path in this process, which works once. Never rejects. */
+/**
+ * Loads the configuration at this absolute path in this process. That works only once, because Node caches modules.
+ * Never rejects.
+ */
 export async function loadSource(file: string): Promise<ConfigSource> {
   const stamps: Stamps = new Map();
   stamp(stamps, file);
@@ -68,7 +71,7 @@ export function loadSourceAgain(file: string, before: Stamps): Promise<ConfigSou
   const child = fork(moduleFile("control-plane/local/sources/load-main.node.ts"), [file], {
     env: { NODE_COMPILE_CACHE: COMPILE_CACHE, ...ENVIRONMENT },
     serialization: "advanced",
-    // What it prints goes to standard error, so that the output of `--json` stays JSON.
+    // The child's output goes to standard error, so that the output of `--json` stays JSON.
     stdio: ["ignore", 2, 2, "ipc"],
     timeout: LOAD_MILLIS,
     killSignal: "SIGKILL",

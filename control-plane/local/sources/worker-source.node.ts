@@ -24,7 +24,7 @@ const stamping = (stamps: Stamps): Plugin => ({
         candidates(resolve(resolveDir, path.replace(/\?.*/, ""))).some((file) => stamp(stamps, file));
       return undefined;
     });
-    // Files that are imported by an alias, or from another workspace.
+    // Also watches files that are imported by an alias, or from another workspace.
     onLoad({ filter: /./, namespace: "file" }, ({ path }) => {
       if (isOwnSource(path) && !path.startsWith(moduleFile(""))) stamp(stamps, path);
       return undefined;
@@ -32,7 +32,7 @@ const stamping = (stamps: Stamps): Plugin => ({
   },
 });
 
-/** Returns the script, or throws like `bundleProject`. Either way, `stamps` then has its files and no others. */
+/** Bundles the regions' script. Even if that fails, `stamps` then lists exactly the team's source files to watch. */
 export function bundleSource(configFile: string, stamps: Stamps, options?: BundleOptions): Promise<Script> {
   stamps.clear();
   stamp(stamps, ownWorkerOf(configFile));
