@@ -5,7 +5,7 @@ import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { decodeText, encodingOf } from "../../input/decode-text.web.ts";
 import { replaceFile } from "../../input/replace-file.node.ts";
 
-/** Creates the file if it is missing. Throws the system's error, or names the line of UTF-16 that is damaged. */
+/** Appends to a file, which is created if it is missing. Throws on a file system error, or on damaged UTF-16. */
 export function appendLines(file: string, lines: readonly string[]): "appended" | "converted" {
   let bytes = existsSync(file) ? readFileSync(file) : Buffer.alloc(0);
   const isConverted = encodingOf(bytes) !== "utf-8";

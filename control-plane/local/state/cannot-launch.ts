@@ -1,6 +1,6 @@
 // The error for a start that fails for a reason that the user can fix. Any other error is a bug and keeps its own type.
 
-/** Lines for the user, and the command line's exit code (2: usage or configuration). */
+/** A failed start that the user can fix. Exit code 2 means wrong usage or configuration. */
 export class CannotLaunch extends Error {
   readonly exitCode: 1 | 2;
 

@@ -45,7 +45,9 @@ export async function migrateFolder(folder: string, format: FolderFormat = FOLDE
   }
 }
 
-/** An empty file counts as none, which is safe because migrations are repeatable. */
+/**
+ * Reads the folder's format number. An empty file counts as missing, which is safe because migrations are repeatable.
+ */
 async function readNumber(file: string): Promise<number | undefined> {
   try {
     const text = readTextLeniently(file);

@@ -8,7 +8,6 @@ import { MiB } from "../../../config/runtime/units.ts";
 /** A log is full at this size: tens of thousands of lines. */
 export const LOG_BYTES = 4 * MiB;
 
-/** An open log, and its bytes so far. */
 interface OpenLog {
   readonly descriptor: number;
   readonly size: number;

@@ -21,7 +21,7 @@ export interface RunSettings {
 /** How a run was made from its configuration file. */
 export interface StartedFrom extends RunSettings {
   readonly file: string;
-  /** The addresses of the file's origins at the start. */
+  /** The URL of each origin in the configuration file when the run started, by name. */
   readonly addresses: Readonly<Record<string, string>>;
 }
 
@@ -35,7 +35,7 @@ export interface RunRecord {
   readonly startedAt: string;
   readonly frontDoor: string;
   readonly control: string;
-  /** The way to the origin without the CDN, for measurements. Absent until the run is ready. */
+  /** The URL of the proxy that leads to the origin without the CDN, for measurements. Absent until the run is ready. */
   readonly direct?: string;
   /**
    * The origin that `direct` leads to; only set if distances are emulated. `assumedIn` is its region if it has no
@@ -49,7 +49,7 @@ export interface RunRecord {
    */
   readonly startedFrom?: StartedFrom;
   readonly exampleOrigin?: { readonly url: string; readonly pid: number };
-  /** The runtime with the data of a team's own bindings. */
+  /** The process that stores the data of a team's own bindings, such as KV. */
   readonly bindingServer?: Pick<RegionRecord, "pid" | "sign">;
   readonly regions: Readonly<Partial<Record<RegionId, RegionRecord>>>;
 }
@@ -91,10 +91,9 @@ export function checkSecret(text: string): CheckedFile<string> {
   );
 }
 
-/** The record lasts for one run, so it is never migrated. */
+/** The format of `run.json`. The file lasts for one run, so it is never migrated. */
 const RUN_FORMAT: StoredFormat<never> = { name: "the record of a run", migrations: [] };
 
-/** Validates the content of `run.json`. */
 export function checkRun(json: string): CheckedFile<RunRecord> {
   if (json.replaceAll(/[\s\0]/g, "") === "") return { kind: "empty" };
   const run = parseJson(json);
@@ -131,7 +130,7 @@ const isStart = (value: unknown): boolean => {
   return typeof file === "string" && Array.isArray(regions) && typeof addresses === "object" && addresses !== null;
 };
 
-/** Ids of 0 and below refer to process groups, which an edited record must not kill. */
+/** Whether a recorded pid is safe to signal. Ids of 0 and below would kill whole process groups. */
 const isPid = (pid: unknown): boolean => Number.isInteger(pid) && Number(pid) > 1;
 
 const hasGoodPid = (part: unknown): boolean =>

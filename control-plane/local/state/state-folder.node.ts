@@ -81,7 +81,7 @@ export class StateFolder {
     return folder;
   }
 
-  /** The record that an earlier run left behind. A damaged one is moved aside. */
+  /** Reads the `run.json` that an earlier run left behind. A damaged one is moved aside. */
   async takeLeftRun(): Promise<RunRecord | undefined> {
     const found = await this.#read("run.json", checkRun);
     if (found === undefined || found.kind === "good") return found?.value;
@@ -104,7 +104,7 @@ export class StateFolder {
     for (const name of ["run.json", "run.json.new"]) await rm(join(this.path, name), { force: true });
   }
 
-  /** Removes the record if it is this process's, and not another run's in the same folder. */
+  /** Removes `run.json`, unless another process has written it. */
   async removeOwnRun(): Promise<void> {
     const found = await this.#read("run.json", checkRun);
     if (found?.kind === "good" && found.value.launcherPid === process.pid) await this.removeRun();
