@@ -23,8 +23,8 @@ export function lossNotices(notify: (text: string) => void, file?: string): (lin
 }
 
 /**
- * Whether a deployment reaches the origin through a binding, which loses no headers. The text is searched, because
- * loading wrangler's parser would stall the front door.
+ * Whether a deployment reaches the origin through a binding, which loses no headers. wrangler's file is searched as
+ * text, because loading wrangler's parser would stall the front door.
  */
 function isBound(origin: string, file: string): boolean {
   const settings = existsSync(file) ? readTextLeniently(file).replace(/(?:#|\/\/).*/g, "") : "";

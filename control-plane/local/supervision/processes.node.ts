@@ -41,7 +41,7 @@ export async function listProcesses(): Promise<Process[]> {
  * util-linux, but no privileges. The process must ignore SIGXFSZ, or a write kills it.
  */
 export async function limitWrites(pid: number, allowed: "none" | "any"): Promise<void> {
-  // The hard limit stays, since only root could raise it again.
+  // Sets only the soft limit, since only root could raise a lowered hard limit again.
   const limit = `--fsize=${allowed === "none" ? "0" : "unlimited"}:`;
   await promisify(execFile)("prlimit", ["--pid", `${pid}`, limit]).catch((error: NodeJS.ErrnoException) => {
     throw error.code === "ENOENT"
@@ -107,7 +107,7 @@ async function beganAt(pid: number): Promise<number | undefined> {
     const at = Date.parse(`${stdout.trim()} UTC`);
     return Number.isNaN(at) ? undefined : at;
   } catch {
-    // It has just exited, or this system's ps lacks the column: the other check decides.
+    // The process has just exited, or this system's `ps` lacks `lstart`.
     return undefined;
   }
 }
@@ -129,7 +129,7 @@ export async function endLeftovers(run: RunRecord): Promise<number[]> {
     pid !== undefined && running.get(pid)?.includes(sign) ? [pid] : [],
   );
   for (const pid of ours) process.kill(pid, "SIGKILL");
-  // Their ports are free only after they have exited.
+  // Wait until the killed processes have exited, so that their ports are free.
   for (let round = 0; round < 50 && ours.some(isAlive); round++) await sleep(20);
   return ours;
 }

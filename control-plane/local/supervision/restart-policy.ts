@@ -10,14 +10,16 @@ import { type Millis, millis } from "../../../config/runtime/units.ts";
  */
 export const RESTART_PAUSE_MILLIS = 500;
 const RESTART_PAUSE_MAX_MILLIS = 8_000;
-/** Restarts in a row before giving up, a quarter of a minute after the first loss: further ones would fail too. */
+/**
+ * How often in a row a crashing process is restarted. That takes a quarter of a minute, and further restarts would fail
+ * too.
+ */
 export const RESTARTS_IN_A_ROW = 5;
 /** After running for this long, a process's count of losses is reset. */
 export const SETTLED_AFTER_MILLIS = 60_000;
 
 /** A process's state. `losses` counts how often in a row it exited by itself or did not start. */
 export type Supervision =
-  /** The process should not run. */
   | { readonly kind: "stopped" }
   | { readonly kind: "starting"; readonly losses: number }
   | { readonly kind: "running"; readonly losses: number; readonly since: Millis }
@@ -62,6 +64,5 @@ function afterLoss(state: Supervision, now: Millis): Supervision {
   return { kind: "waiting", losses, pause: pauseAfter(losses) };
 }
 
-/** The pause before a restart, after `losses` exits in a row. It doubles up to a limit. */
 const pauseAfter = (losses: number): Millis =>
   millis(Math.min(RESTART_PAUSE_MILLIS * 2 ** (losses - 1), RESTART_PAUSE_MAX_MILLIS));

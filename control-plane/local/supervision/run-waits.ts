@@ -18,7 +18,7 @@ export interface WaitsPorts {
 
 export class RunWaits {
   readonly #ports: WaitsPorts;
-  /** The last message to each region. The next one is sent after it. */
+  /** The latest send of the timeout mode to each region. The next send waits for it, to keep their order. */
   readonly #sent = new Map<RegionId, Promise<void>>();
   #experiments = 0;
 

@@ -47,7 +47,6 @@ export class Supervised {
     await this.#child.stop();
   }
 
-  /** Called when the child has exited by itself. */
   lost(why: string): void {
     this.#failed(why);
   }
@@ -74,7 +73,7 @@ export class Supervised {
       this.#failed((error as Error).message);
       return;
     }
-    // Stopped meanwhile: the stop waits for this start, and then stops the process.
+    // If `stop` was called meanwhile, it waits for this start and then ends the process.
     if (this.#state.kind !== "starting") return;
     this.#enter("started");
     this.#hear({ kind: "restarted" });
