@@ -31,7 +31,6 @@ export const refused = (code: Refusal["code"], detail: string, dot?: Dot): Refus
   refusal: { code, detail, id: dot && formatDot(dot) },
 });
 
-/** The parts of a hub that accept a purge. */
 export interface AcceptanceParts {
   readonly ports: HubPorts;
   readonly ledger: Ledger;
@@ -100,7 +99,7 @@ export class Acceptance {
     if (!isSafe()) peers.push();
     // mutant: ack-before-durable
     if (await awaitPeers(this.#parts, isSafe, HUB_LIMITS.durableTimeoutMillis)) return { kind: "accepted", event };
-    // If the log was abandoned, the purge is gone with it.
+    // If the hub has meanwhile abandoned its log for a new one, the purge is lost, so the refusal has no id.
     if (ledger.hub !== hub) return refused("not-durable", "this hub's log was an old copy and has been abandoned");
     return refused(
       "not-durable",

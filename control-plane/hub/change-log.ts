@@ -11,8 +11,8 @@ import type { HubPorts } from "./ports.ts";
 import type { HeldLease, LeaseHolders } from "./receipts/lease-holders.ts";
 
 /**
- * How long the hub waits for a lease holder to acknowledge a change. After that, the holder's lease must expire
- * instead.
+ * How long the hub waits for an isolate with a lease to acknowledge a change. After that, the change waits for the
+ * lease to expire.
  */
 export const TELL_CHANGES_MILLIS = 250;
 
@@ -59,7 +59,10 @@ export class ChangeLog {
     return { v: 1, appliesIn: this.#timeUntil(Math.max(earlierEnd, ...ends)) };
   }
 
-  /** Sends the changes to a lease holder. Returns until when its edges may serve responses without them. */
+  /**
+   * Sends the changes to an isolate with a lease. Returns until when edges may still serve outdated copies from that
+   * isolate.
+   */
   async #tell({ isolate, shard, until }: HeldLease, changes: RegionChanges): Promise<number> {
     const message = { v: 1, vector: EMPTY_VECTOR, records: [], changes } as const;
     const response = await this.#ports.shards.apply(shard, message).catch(() => undefined);

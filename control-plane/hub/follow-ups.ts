@@ -18,8 +18,8 @@ import type { OwedChange } from "../purge/wire.ts";
  */
 const REPEAT_AFTER_MILLIS = [10_000, 120_000] as const;
 /**
- * The most webhooks with their own schedule of repeated purges. Further ones share a schedule, which each of their
- * calls postpones.
+ * The maximum number of webhooks whose repeated purges are scheduled separately. Further webhooks share one schedule,
+ * which each of their calls postpones.
  */
 export const REPEATED_WEBHOOKS = 16;
 const OTHERS = "*";
@@ -31,15 +31,17 @@ const SAVES_INTERVAL_MILLIS = 30_000;
  */
 const SAVES_RATE: Rate = { burst: 10, perSecond: 1000 / SAVES_INTERVAL_MILLIS };
 /**
- * The most hosts with their own rate limit for purges of all pages. For further hosts, only the limit in
- * owed-changes.ts applies.
+ * The maximum number of hosts that have their own rate limit for purges of all pages. For further hosts, only the limit
+ * in owed-changes.ts applies.
  */
 export const RATE_LIMITED_HOSTS = 64;
 
-/** The calls of one webhook, or one host's saves: changes that purge all its pages. */
+/**
+ * Recent calls that may need a delayed purge: those of one webhook, or the changes that purge all pages of one host.
+ */
 export interface Series extends Pick<OwedChange, "by" | "scopes"> {
   readonly calledAt: EpochMillis;
-  /** How many purges were made since `calledAt`. */
+  /** How many of the series' scheduled purges have been made since `calledAt`. */
   readonly made: number;
   /**
    * Present if the series limits purges of a host's pages: the host, and its token bucket as of the last purge. Release
@@ -68,7 +70,9 @@ const notAfter = ({ calledAt, saves, ...rest }: Series, now: EpochMillis): Serie
   saves: saves && { ...saves, bucket: { ...saves.bucket, at: epochMillis(Math.min(saves.bucket.at, now)) } },
 });
 
-/** Adds a change to the list of series. Returns the new list, and the change's scopes that need not be delayed. */
+/**
+ * Records a change in the schedule of delayed purges. Returns the new schedule, and the scopes to purge without delay.
+ */
 export function afterChange(
   before: readonly Series[],
   { by, scopes, isRepeated }: OwedChange,
@@ -125,7 +129,7 @@ export function takeDue(list: readonly Series[], now: EpochMillis): { due: Serie
   return { due, rest: dated.map((one) => (due.includes(one) ? purged(one) : one)).filter((one) => isActive(one, now)) };
 }
 
-/** When the next purge is due; undefined if none is owed. */
+/** When the next delayed purge is due; undefined if there is none. */
 export function nextDueAt(list: readonly Series[]): EpochMillis | undefined {
   const times = list.flatMap(owedTimesOf);
   return times.length === 0 ? undefined : epochMillis(Math.min(...times));

@@ -18,19 +18,19 @@ import type { PurgeDelta, SyncRequest } from "../purge/wire.ts";
 
 /** A sync response counts as large if its encoded hashes have this many characters: about 6,000 hashes. */
 const LARGE_CHARACTERS = 64 * KiB;
-/** The most isolates that are tracked: one for each shard of the largest region. */
+/** The maximum number of isolates whose large sync responses are tracked: one for each shard of the largest region. */
 const MAX_ISOLATES = 256;
 /**
- * After this time a large response counts as lost, and another shard of the isolate gets one. It is half of
- * `syncTimeoutMillis`, so that the others are still waiting.
+ * After this time a sync response with many purge hashes counts as lost, and another shard of the isolate is sent them.
+ * It is half of `syncTimeoutMillis`, so that the other shards are still waiting.
  */
 const LOST_AFTER_MILLIS = 750;
 /**
- * No further table of hashes is sent while this many characters are in transit. A usual region's four shards can each
- * get a full table.
+ * The hub sends no more hashes of folded purges while this many characters of them are in transit. That lets a usual
+ * region's four shards each get all hashes.
  */
 const TRANSIT_CHARACTERS = 20 * MiB;
-/** A large response counts as in transit until its sync would time out. */
+/** A large sync response counts as in transit for this long: until the shard's request would time out. */
 const TRANSIT_MILLIS = 2 * LOST_AFTER_MILLIS;
 
 interface SentResponse {
@@ -60,7 +60,10 @@ export class LargeResponses {
     return isLost(sent, now) ? undefined : sent.vector;
   }
 
-  /** The purges to send: those that the requester lacks, and that are not on their way. */
+  /**
+   * The purges for a sync response: those that the shard lacks, unless they are on their way to another shard of its
+   * isolate.
+   */
   deltaFor(request: SyncRequest, purges: PurgeSet, now: EpochMillis): PurgeDelta {
     const { shard, vector: since, takesHashes } = request;
     if (!takesHashes) return withoutHashes(purges, since);
@@ -82,8 +85,8 @@ export class LargeResponses {
   }
 
   /**
-   * The shards of the requester's isolate whose large responses are overdue. Empty until then, because a request may
-   * merely have crossed a response in transit.
+   * The shards in the requester's isolate that were sent the purge hashes in vain. Empty until the latest response is
+   * overdue, because it may still be in transit.
    */
   #triedInVain({ isolate, vector }: SyncRequest, now: EpochMillis): readonly number[] {
     const sent = this.#sent.get(isolate);

@@ -6,13 +6,16 @@ import { PURGE_LIMITS } from "../purge/limits.ts";
 export const HUB_LIMITS = {
   // --- a shard
   /**
-   * Added when waiting for other nodes' leases to expire. Two clocks may drift apart by 60 ms over a lease. The rest is
-   * for a clock that is adjusted, and for an edge that computes before it sends (leases/lease-times.ts).
+   * The margin added when waiting for other nodes' leases to expire. Two clocks may drift apart by 60 ms over a lease.
+   * The rest is for a clock that is adjusted, and for an edge that computes before it sends (leases/lease-times.ts).
    */
   leaseMarginMillis: 400,
   /** The fraction that is added to longer waits for leases: two clocks may drift apart by 3 %. */
   driftMargin: PURGE_LIMITS.driftMargin,
-  /** How long a sync waits for hubs that were not heard recently: two of the longest round trips on earth. */
+  /**
+   * How long a shard's request for a lease waits for responses from other hubs: two of the longest round trips on
+   * earth.
+   */
   hearTimeoutMillis: 800,
   /** A hub that failed to respond is queried again after this long; until then no request waits for it. */
   hearRetryMillis: 1_000,
@@ -24,23 +27,27 @@ export const HUB_LIMITS = {
    */
   fewScopes: 100,
   /**
-   * The most events in a hub's log, and about the most bytes; beyond either, older events are dropped down to about
-   * half. Even at tens of purges a second, a region can catch up after an outage of minutes.
+   * The maximum number of events in a hub's log, and its approximate maximum size; beyond either, older events are
+   * dropped down to about half. Even at tens of purges a second, a region can catch up after an outage of minutes.
    */
   logEvents: 20_000,
   logBytes: 16 * MiB,
   /**
-   * The most valid tokens created at run time. Each isolate of the control API fetches them all, up to once a second.
+   * The maximum number of valid tokens created at run time. Each isolate of the control API fetches them all, up to
+   * once a second.
    */
   tokens: 256,
-  /** The most hubs that one gossip message lists as having all the sender's events: 8 KB. Used only with many hubs. */
+  /**
+   * The maximum number of hubs that one gossip message lists as having all the sender's events: 8 KB. Used only with
+   * many hubs.
+   */
   gossipHolders: 256,
-  /** The most events and bytes in one message between hubs: a peer far behind catches up in several. */
+  /** The maximum number of events and bytes in one message between hubs: a peer far behind catches up in several. */
   gossipBatchEvents: 1_000,
   gossipBatchBytes: 2 * MiB,
   /**
-   * The most messages in flight to a responding peer: as many as are sent during the longest round trip. A failing peer
-   * gets one at a time.
+   * The maximum number of messages in flight to a responding peer: as many as are sent during the longest round trip. A
+   * failing peer gets one at a time.
    */
   gossipInFlight: 16,
   /** Timeout for a peer's response to one message. */
@@ -60,8 +67,8 @@ export const HUB_LIMITS = {
   /** The greatest clock skew between two machines that run a hub one after the other. Both clocks are synchronised. */
   restartSkewMillis: 5_000,
   /**
-   * A margin on the wait for responses that shards sent before a purge. It covers a second's clock drift, and a pause
-   * in transit.
+   * Added when the hub waits until edges can no longer release responses that shards sent before a purge. It covers
+   * clock drift over a second, and a pause in transit.
    */
   sentMarginMillis: 100,
   /**
@@ -70,8 +77,8 @@ export const HUB_LIMITS = {
    * another isolate.
    */
   leasesNotedMillis: 10_000,
-  /** The most purges in one query for their states at another hub. */
+  /** The maximum number of purges in one query to another hub. */
   awaitDots: 200,
-  /** The most purges whose states a hub caches. */
+  /** The maximum number of purges whose states a hub caches. */
   receiptsRemembered: 4_096,
 } as const;

@@ -29,8 +29,8 @@ export const OWED_PURGE_BYTES = 4_096;
 /** The pause between purges with widened scopes, which invalidate pages that nobody has changed. */
 const WIDENED_PURGE_MILLIS = 60_000;
 /**
- * How many times more slowly purges, widened or not, are logged for regions whose hubs do not respond. A day's outage
- * then takes at most 1,440 of `logEvents` and 6 MB of `logBytes`.
+ * The factor by which the rate limits are stricter for changes that only unreachable regions have missed. A day's
+ * outage then takes at most 1,440 of `logEvents` and 6 MB of `logBytes`.
  */
 const HELD_SLOWDOWN = 60;
 /** The shortest pause between probes of a hub whose region has missed a change. It grows as the last change ages. */
@@ -49,7 +49,7 @@ interface Queue {
    */
   readonly wideAt?: EpochMillis;
   /**
-   * Set if an origin announced some of the scopes. The next purge then includes the wide scopes, which otherwise wait.
+   * Set if an origin announced some of the scopes. Queued prefixes and hosts are then purged without the usual pause.
    */
   readonly isAnnounced?: true | undefined;
 }
@@ -60,9 +60,8 @@ interface Owed {
   readonly held: Queue;
   /** Regions that have missed a change, and whose hubs have not responded since. */
   readonly away: readonly RegionId[];
-  /** When the latest change arrived. */
   readonly changedAt?: EpochMillis;
-  /** The series of calls that may need a delayed purge (follow-ups.ts). */
+  /** Recent webhook calls and purges of a host's pages, which may need a delayed purge (follow-ups.ts). */
   readonly repeats?: readonly Series[] | undefined;
 }
 
@@ -108,7 +107,7 @@ export class OwedChanges {
     for (const region of others) if (!before.away.includes(region)) void this.#probe(region);
     this.#plan();
     if (event === undefined || !isLogged) return { v: 1, state: "deferred" };
-    // The client does not wait for hubs that are known to be lost.
+    // Ends the wait for a second hub early if all other hubs are known to be unreachable.
     const isAlone = (): boolean => peers.others.every((region) => missed.includes(region) || peers.isSilent(region));
     await awaitPeers(this.#parts, () => peers.isDurable(event.dot) || isAlone(), HUB_LIMITS.durableTimeoutMillis);
     return { v: 1, state: peers.isDurable(event.dot) ? "accepted" : "deferred" };
@@ -129,7 +128,7 @@ export class OwedChanges {
     this.#plan();
   }
 
-  /** The hub's alarm has fired: logs what is due, and checks whether the regions that are away are back. */
+  /** Handles the hub's alarm: logs the purges that are due, and probes the regions that have missed changes. */
   async alarm(): Promise<void> {
     this.#despiteDisk(() => {
       this.#queueFollowUps();
@@ -155,11 +154,12 @@ export class OwedChanges {
 
   async #probe(region: RegionId): Promise<void> {
     const { peers } = this.#parts;
-    // A region that a deploy has removed counts as back, since other regions may wait for the same changes.
+    // A region that a deploy has removed is treated as reachable again. That releases the changes held for it, which
+    // other regions may need too.
     if (!peers.others.includes(region) || (await peers.exchangeWith(region))) this.heard(region);
   }
 
-  /** Logs the scopes of a queue that its rate allows now, as one purge. */
+  /** Logs a queue's scopes as one purge, as far as its rate limits allow. */
   #release(name: QueueName): PurgeEvent | undefined {
     const { ports, ledger, peers } = this.#parts;
     const queue = this.#owed[name];

@@ -27,7 +27,6 @@ export interface Timer {
   cancel(): void;
 }
 
-/** The other regions' hubs. */
 export interface PeerPort {
   exchange(region: RegionId, request: ExchangeRequest): Promise<ExchangeResponse>;
   await(region: RegionId, request: AwaitRequest): Promise<AwaitResponse>;
@@ -37,7 +36,7 @@ export interface PeerPort {
 export interface ShardPort {
   apply(index: number, request: ApplyRequest): Promise<ApplyResponse>;
   dryRun(index: number, request: DryRunRequest): Promise<DryRunResponse>;
-  /** Keeps a shard's isolate from ending. Absent in the local run, where none ends. */
+  /** Calls a shard so that the platform does not evict it as idle. Absent in the local run, which evicts none. */
   readonly touch?: ((index: number) => Promise<unknown>) | undefined;
 }
 
@@ -72,7 +71,7 @@ export interface LongLeasePermits {
   readonly length: Millis;
   /** When the last lease under these permits has expired. */
   readonly until: EpochMillis;
-  /** `until` includes `restartSkewMillis`, which further restarts must not add again. */
+  /** Set if `until` already includes `restartSkewMillis`, so that further restarts do not add it again. */
   readonly hasSkew?: true;
 }
 
@@ -108,7 +107,7 @@ export interface HubPorts {
   note(note: HubNote): void;
   /** Reads the regions' counts of requests and errors; without it, canaries are not evaluated. Never rejects. */
   counts?(): Promise<CountsByRegion>;
-  /** How far `counts` may lag behind the requests; zero if absent. */
+  /** How far the regions' request counts (`counts`) may lag; zero if absent. */
   readonly countsLate?: Millis;
   /** SHA-256 of UTF-8 text, in hexadecimal. */
   sha256(text: string): Promise<string>;
@@ -116,7 +115,7 @@ export interface HubPorts {
 
 export interface HubSetup {
   readonly region: RegionId;
-  /** All configured regions, including its own. */
+  /** All configured regions, including the hub's own. */
   readonly regions: readonly RegionId[];
   /** The shards that the configuration gives its region: their number, or a weight for each. */
   readonly shards: number | readonly number[];
@@ -127,9 +126,9 @@ export interface HubSetup {
   /** Whether some route serves stored responses while its region is cut off. If absent, one may. */
   readonly servesWhenCutOff?: boolean;
   /**
-   * Whether all hubs make purges wait for a route that serves while cut off; true if absent. Only then may this hub
-   * grant provisional leases. The route must be in the compiled configuration, since another hub may lack a version
-   * applied at run time.
+   * Whether a route has `whenCutOff: "serve"`, so that all hubs make purges wait longer; true if absent. Only then may
+   * this hub grant provisional leases. The route must be in the compiled configuration, since another hub may lack a
+   * version applied at run time.
    */
   readonly allWaitForServing?: boolean;
   /** How long the heartbeat outlasts the last visitor; shorter than usual in tests. */
@@ -139,7 +138,7 @@ export interface HubSetup {
    * has one.
    */
   readonly longLease?: Millis | undefined;
-  /** Which versions of the configuration this release can use; absent where there are none. */
+  /** Checks which configuration versions this release can use; absent if versions are not used. */
   readonly usable?: Usable;
   /** How long the hub's log may grow; smaller than usual in tests. */
   readonly logLimits?: LogLimits;

@@ -6,7 +6,7 @@ import type { PurgeEvent, Scope } from "../purge/event.ts";
 import { SCOPE_FIELDS } from "../purge/scope.ts";
 import { HUB_LIMITS } from "./limits.ts";
 
-/** Scopes of each kind in the summary of a large purge. */
+/** How many scopes of each kind a large purge's summary keeps. */
 export const SUMMARY_SCOPES = 10;
 
 /** How many scopes of each kind a summary leaves out. */

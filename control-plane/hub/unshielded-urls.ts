@@ -17,8 +17,8 @@ import type { HeldLease, LeaseHolders } from "./receipts/lease-holders.ts";
 import { retentionOf } from "./region-ring.ts";
 
 /**
- * The most URLs that can be unshielded at once. Each is usually listed for less than a second. While the list is full,
- * a POST waits for the shields.
+ * The maximum number of URLs that can be unshielded at once. Each is usually listed for less than a second. While the
+ * list is full, a POST waits for the shields.
  */
 export const MAX_UNSHIELDED = 256;
 /** How long after its fetch began a shield may still store a response. */
@@ -65,7 +65,8 @@ export class UnshieldedUrls {
     const at = this.#ports.now();
     const retainedFor = retentionOf(this.#setup) + LONGEST_FETCH_MILLIS;
     const others = this.#list.urls.filter((url) => !scopes.includes(url.scope) && at - url.at < retainedFor);
-    // A hub that has just started does not know who has its predecessor's leases.
+    // A hub that has just started cannot notify the holders of earlier leases, so it lists no URL until those have
+    // expired.
     // mutant: unshielded-after-a-restart, with true
     const knowsHolders = this.#holders.areLeasesOver();
     if (!knowsHolders || others.length + scopes.length > MAX_UNSHIELDED) return { v: 1, isInForce: false };
