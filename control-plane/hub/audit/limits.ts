@@ -1,8 +1,8 @@
 // Limits of the audit log.
 
 export const AUDIT_LIMITS = {
-  /** The most characters of a subject, such as a purged URL, in an audit entry. */
+  /** The maximum length of a subject, such as a purged URL, in an audit entry. */
   auditCharacters: 200,
-  /** The most audit entries on a page. */
+  /** The maximum number of audit entries on a page. */
   auditPage: 200,
 } as const;

@@ -1,18 +1,18 @@
 // Selects the refused requests that are logged, so that an attacker can neither fill the audit log nor keep the hubs
-// busy. For each token's name it selects a burst, and then one request at intervals. Each entry counts the requests
-// that were left out since the one before. Requests without a valid token share one name, so they cannot hide what a
-// stolen token tries.
+// busy. For each token's name it selects the first few refusals, and then one at intervals. Each entry counts the
+// requests that were left out since the one before. Requests without a valid token share one name, so they cannot hide
+// what a stolen token tries.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import { type Bucket, type Rate, takeFrom } from "../../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 
-/** The most token names whose refusals are sampled separately. Only valid tokens have names. */
+/** The maximum number of token names whose refused requests are sampled separately. */
 const REFUSAL_NAMES = 256;
 
 interface Sampled {
   readonly bucket: Bucket;
-  /** The number of requests since the last one that was logged. */
+  /** The number of refused requests since the last logged one. */
   readonly omitted: number;
 }
 
