@@ -16,7 +16,7 @@ export interface BatchLimits {
 
 export interface Batch {
   readonly events: readonly ControlEvent[];
-  /** Whether some missing events did not fit. */
+  /** Whether the receiver lacks further events that did not fit into this batch. */
   readonly more: boolean;
 }
 
@@ -50,7 +50,10 @@ export interface Sorted {
   readonly repeated: readonly ControlEvent[];
 }
 
-/** Sorts received events. Those behind a gap are in neither list: they will be sent again. */
+/**
+ * Divides received events into new and already logged ones. An event whose predecessor is missing is ignored, and will
+ * be sent again.
+ */
 export function sortEvents(events: readonly ControlEvent[], vector: Vector): Sorted {
   const known: Record<HubId, number> = { ...vector };
   const fresh: ControlEvent[] = [];

@@ -29,7 +29,7 @@ export function chooseTargets<Peer>(others: readonly Peer[], random: () => numbe
   return areFew(others.length) ? others : sample(others, GOSSIP_FAN_OUT, random);
 }
 
-/** `count` of `peers` without repetition, each as likely as any other. */
+/** Picks `count` distinct peers uniformly at random. */
 export function sample<Peer>(peers: readonly Peer[], count: number, random: () => number): readonly Peer[] {
   const rest = [...peers];
   const chosen: Peer[] = [];

@@ -35,7 +35,6 @@ export type OwnReport = Pick<HeldBy, "region" | "hub" | "vector" | "regions">;
 export class PeerVectors {
   readonly #byRegion = new Map<RegionId, HeldBy>();
 
-  /** Starts from the state that this hub stored before a restart. */
   constructor(remembered: readonly HeldBy[] = []) {
     for (const peer of remembered) this.#byRegion.set(peer.region, peer);
   }
