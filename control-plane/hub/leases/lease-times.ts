@@ -54,7 +54,7 @@ export const heldExpireAfter = (outlasting: Outlasting): Millis =>
 
 /**
  * How long an unreachable region can still serve purged responses, counted from when a majority had the purge. It adds
- * up a hearing, a lease, any long lease or serving while cut off, and a margin.
+ * up a hearing's validity, a lease, any long lease or serving while cut off, and a margin.
  */
 export function unreachedExpireAfter(outlasting: Outlasting): Millis {
   const longest = LIMITS.hearingMillis + LIMITS.leaseMillis + outlastsFor(outlasting);

@@ -40,7 +40,7 @@ const LONGEST = millis(LIMITS.edgeLeaseSeconds.max * 1_000);
 
 export class LongLeases {
   readonly #context: LongLeasesContext;
-  /** Oldest first. */
+  /** The permits given for long leases, oldest first. */
   #permits: readonly LongLeasePermits[];
   /** The expiry that the log has for the newest permit; 0 until this instance has written. */
   #notedUntil = 0;
@@ -89,8 +89,8 @@ export class LongLeases {
     const until = addMillis(now, longExpireAfter(length));
     const valid = this.#permits.filter((permits) => permits.until > now);
     const newest = valid.at(-1);
-    // A permit with a restart's margin for clock skew is not reused: that would use up the margin, which the next
-    // restart needs too.
+    // A permit whose expiry was padded for clock skew at a restart is not reused: new leases would use up the padding,
+    // which the next restart needs too.
     const last = newest?.length === length && newest.hasSkew === undefined ? newest : undefined;
     if (last !== undefined && until <= last.until) return;
     if (last !== undefined && coversAll(last.vector, vector)) {
@@ -98,7 +98,7 @@ export class LongLeases {
       this.#keep([...valid.slice(0, -1), { vector: last.vector, length, until }], isNoted ? "noted" : "new");
       return;
     }
-    // The entry lasts a little longer, so that the next permits share it and many purges cause few writes.
+    // A new permit is recorded with a slightly later expiry, so that it also covers the next permits and saves writes.
     const shared = millis(Math.ceil(length * LONG_LEASE_SHARE));
     this.#keep([...valid, { vector, length, until: addMillis(until, shared) }], "new");
   }
