@@ -17,9 +17,9 @@ export class FoldNotes {
   readonly #region: RegionId;
   readonly #ledger: Ledger;
   readonly #note: (note: HubNote) => void;
-  /** The purge set's counts of folds at the last report. */
+  /** The purge set's fold counters when folds were last reported, to detect new ones. */
   #folds: PurgeSet["folds"];
-  /** The wider scopes that recent purges caused, by the purge's id. */
+  /** By purge id: the wider scopes into which that purge caused older ones to be folded. */
   readonly #widened = new Map<string, readonly Scope[]>();
 
   constructor(region: RegionId, ledger: Ledger, note: (note: HubNote) => void) {

@@ -28,7 +28,7 @@ export class BaseCache {
     return this.#known?.vector ?? EMPTY_VECTOR;
   }
 
-  /** Reads the state from which a hub starts: the checkpoint, or else what follows from dropped events. */
+  /** Reads the state from which a hub starts: the log's checkpoint, or else its base. */
   read(): Omit<Checkpoint, "base"> {
     const checkpoint = this.#log.checkpoint();
     this.#known = checkpoint?.base;
@@ -37,7 +37,7 @@ export class BaseCache {
     if (base === undefined) return { vector: EMPTY_VECTOR, standing: NO_MEMBERSHIP_STATE, records: [] };
     const { v: _version, standing: membership, records, ...head } = base;
     this.#cache(head, records);
-    // Earlier releases wrote records without dates. Their purges were accepted before the base was written.
+    // Earlier releases wrote purge records without a time. The base's own time is a safe upper bound.
     const dated = records.map((record) => ({ ...record, at: record.at ?? head.at }));
     return { vector: head.vector, standing: membership, records: dated };
   }

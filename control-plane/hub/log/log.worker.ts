@@ -25,7 +25,7 @@ import { TextParts } from "./parts.worker.ts";
 export const AUDIT_ENTRIES = 10_000;
 /** The size of the groups in which purge records are stored. Each group is parsed at once, and billed as one row. */
 const GROUP_CHARACTERS = 256 * KiB;
-/** The number under which a base's or checkpoint's head is stored: everything except its purge records. */
+/** The part number of a base's or checkpoint's head, which holds everything except the purge records. */
 const HEAD = 0;
 /**
  * The names under which the base and the checkpoint are stored in `TextParts`. `CHECKPOINT` also names the stored
@@ -68,7 +68,6 @@ export class SqlLog implements EventLog {
   #bytes = 0;
   readonly #metadata = new Map<string, string>();
 
-  /** Opens the log in this object's storage. An empty log has no identity yet. */
   constructor(storage: DurableObjectStorage) {
     this.#storage = storage;
     this.#sql = storage.sql;
@@ -224,7 +223,7 @@ export class SqlLog implements EventLog {
   }
 
   newestPurges(limit: number, { at, dot }: LogPosition | typeof END = END): readonly PurgeSummary[] {
-    // The index alone covers this query.
+    // SQLite serves this query from an index, without reading the events.
     const query = `SELECT hub, counter FROM events WHERE kind = 'purge' AND (at, hub, counter) < (?, ?, ?) ${NEWEST_FIRST} LIMIT ?`;
     const dots = this.#sql.exec<{ hub: HubId; counter: number }>(query, at, dot.hub, dot.counter, limit).toArray();
     return dots.map((listed) => {
@@ -276,7 +275,7 @@ export class SqlLog implements EventLog {
   }
 
   peers(): readonly HeldBy[] {
-    // Stored without `heardAt`: a hearing from before a restart does not count.
+    // The rows have no `heardAt`, because messages from before a restart do not count as recent.
     return [...this.#sql.exec<BodyRow>("SELECT body FROM peers")].map(({ body }) => parse<HeldBy>(body));
   }
 
@@ -305,7 +304,6 @@ export class SqlLog implements EventLog {
     return summary;
   }
 
-  /** The events that a query's `WHERE` selects. */
   #events<Of extends ControlEvent>(where: string, ...bindings: readonly (string | number)[]): Of[] {
     const rows = this.#sql
       .exec<EventRow>(`SELECT hub, counter, body FROM events WHERE ${where}`, ...bindings)
@@ -319,8 +317,8 @@ export class SqlLog implements EventLog {
   }
 
   /**
-   * The counts at the checkpoint; undefined if events were dropped since. An earlier release drops events without
-   * deleting the checkpoint.
+   * The log's length, size and vectors at its checkpoint. Undefined if events were dropped since, which an earlier
+   * release does without deleting the checkpoint.
    */
   #checkpointCounts(): LogCounts | undefined {
     const text = this.#metadata.get(CHECKPOINT);
@@ -328,7 +326,7 @@ export class SqlLog implements EventLog {
     return counts !== undefined && coversAll(counts.dropped, this.#dropped) ? counts : undefined;
   }
 
-  /** Computes the cached values from the tables. It reads only the events after the checkpoint. */
+  /** Computes the log's vector, length and size from the tables, reading only the events after the checkpoint. */
   #count(): void {
     this.#dropped = this.#baseHead()?.vector ?? EMPTY_VECTOR;
     const counted = this.#checkpointCounts() ?? { vector: this.#dropped, length: 0, bytes: 0 };
@@ -350,7 +348,7 @@ export class SqlLog implements EventLog {
     [this.#vector, this.#length, this.#bytes] = [vector, length, bytes];
   }
 
-  /** The next hub that has events in the log. `GROUP BY` would read all of them. */
+  /** The next hub id after `hub` that has events in the log. `GROUP BY` would read every event. */
   #hubAfter(hub: HubId): HubId | undefined {
     const query = "SELECT hub FROM events WHERE hub > ? ORDER BY hub LIMIT 1";
     return this.#sql.exec<{ hub: HubId }>(query, hub).toArray()[0]?.hub;

@@ -4,7 +4,7 @@
 // earlier releases ignore the table and read the stand-in (docs/reference/upgrading.md). Call all methods that write
 // within the transaction of that row.
 
-/** The most bytes of a value in one SQLite row. The platform allows 2 MB, including the other columns. */
+/** The maximum size of a value in one SQLite row. The platform allows 2 MB, including the other columns. */
 export const ROW_BYTES = 1_900_000;
 
 /** The key of a stored text: an event's hub and counter, or a name that no hub has, such as `base`, and a number. */
@@ -28,7 +28,7 @@ export class TextParts {
    * and returns the placeholder `standIn`, which must have at least one property.
    */
   rowFor(owner: PartsOwner, text: string, standIn: object): string {
-    // A code unit takes three bytes at most.
+    // Avoids encoding a short text: a UTF-16 code unit takes at most three bytes in UTF-8.
     if (3 * text.length <= ROW_BYTES) return text;
     const encoded = new TextEncoder().encode(text);
     if (encoded.length <= ROW_BYTES) return text;
@@ -46,7 +46,7 @@ export class TextParts {
     this.#write(owner, new TextEncoder().encode(text));
   }
 
-  /** The owner's text; empty if it has none. */
+  /** The text stored under the key `owner`; empty if there is none. */
   read(owner: PartsOwner): string {
     const query = "SELECT body FROM parts WHERE name = ? AND number = ? ORDER BY part";
     const decoder = new TextDecoder();
@@ -73,7 +73,7 @@ export class TextParts {
   }
 
   #write(owner: PartsOwner, encoded: Uint8Array): void {
-    // An earlier release may have deleted the row and left its parts.
+    // Deletes leftover parts first: an earlier release may have deleted only the text's row.
     this.#sql.exec("DELETE FROM parts WHERE name = ? AND number = ?", ...owner);
     for (let part = 0; part * ROW_BYTES < encoded.length; part++) {
       const body = encoded.slice(part * ROW_BYTES, (part + 1) * ROW_BYTES);
