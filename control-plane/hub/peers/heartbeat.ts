@@ -15,20 +15,23 @@ import { HUB_LIMITS } from "../limits.ts";
 import type { HubPorts, HubSetup } from "../ports.ts";
 import type { LeasePermission } from "./lease-permission.ts";
 
-/** The pause between two beats. An alarm may be 15 seconds late before the hearing is too old. */
+/**
+ * The interval at which a quiet hub renews its hearing. It leaves 15 seconds for a late alarm before the hearing is too
+ * old.
+ */
 export const HEARTBEAT_MILLIS = millis(
   LIMITS.hearingMillis + LIMITS.cutOffServeMillis - HUB_LIMITS.restartSkewMillis - 15_000,
 );
 /**
- * A beat counts as due this much early, because an alarm may fire early by the hub's clock. Setting it again for the
- * same instant could have no effect.
+ * A heartbeat counts as due this much early, because an alarm may fire early by the hub's clock. Setting the alarm
+ * again for the same instant could have no effect.
  */
 const EARLY_MILLIS = 1_000;
 /** How long the heartbeat outlasts the region's last visitor. */
 export const HEARTBEAT_FOR = millis(86_400_000);
 /**
- * How many times a visit is logged in `HEARTBEAT_FOR`, at most. That is every ten minutes, so the heartbeat may end
- * that much early.
+ * The maximum number of times in `HEARTBEAT_FOR` that the hub stores when its region last had a visitor. That is every
+ * ten minutes, so the heartbeat may end that much early.
  */
 const LOGGED_VISITS = 144;
 
@@ -36,8 +39,8 @@ const LOGGED_VISITS = 144;
 export const hubsPerBeat = (regions: number): number => quorumOf(regions) - 1;
 
 /**
- * The heartbeat touches shards only in regions with at most this many, the default. A larger region is assumed to be
- * busy.
+ * The heartbeat touches shards only in regions with at most this many shards, the default number. A larger region is
+ * assumed to be busy.
  */
 const MAX_TOUCHED_SHARDS = 4;
 
@@ -100,7 +103,7 @@ export class Heartbeat {
     this.#ports.memory.touchedAt = this.#ports.now();
     // mutant: shards-untouched
     const count = shardsPerBeat(shards);
-    // After a failure, the next beat tries again.
+    // Errors are ignored: the next heartbeat touches the shard again.
     for (let index = 0; index < count; index++) await touch(index).catch(() => undefined);
   }
 

@@ -80,8 +80,8 @@ export class Joining {
   }
 
   /**
-   * Counts another hub's response towards joining. That hub must have the same regions, the query must be from this
-   * log, and this hub must have all events that the response named.
+   * Counts another hub's response towards joining. The caller must check that both hubs have the same regions, that
+   * this log has not been replaced since the query, and that it has all events that the response named.
    */
   responded({ region, vector, joining, earlierLeasesFor = millis(0) }: ExchangeResponse): void {
     if (this.isDone || !covers(vector, { hub: this.#ledger.hub, counter: 1 })) return;
@@ -102,8 +102,8 @@ export class Joining {
     const decision = before === undefined ? this.#withNewLog() : this.#withNewRegions(regionsIn(before));
     if (decision === "waits") return;
     if (decision === "purges-lost") this.#ledger.appendJoin("everything");
-    // A second join ensures that a log's second event is never a user's purge. edge/shard/purges/settling.ts relies on
-    // that.
+    // A new log gets a second join event, so that its second event is never a user's purge.
+    // edge/shard/purges/settling.ts relies on that.
     else if (before === undefined) this.#ledger.appendJoin();
     // mutant: earlier-regions-are-over
     if (before !== undefined)

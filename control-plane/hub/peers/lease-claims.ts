@@ -37,7 +37,7 @@ interface LeaseClaimsParts {
 
 export class LeaseClaims {
   readonly #parts: LeaseClaimsParts;
-  /** The claims in each region's last response. */
+  /** The long-lease claims that each region's hub reported in its last response. */
   readonly #returned = new Map<RegionId, { readonly hub: HubId; readonly claims: Vector }>();
   #requestedAt: EpochMillis | undefined;
 
@@ -45,7 +45,10 @@ export class LeaseClaims {
     this.#parts = parts;
   }
 
-  /** The claims for a message, after opening or closing this hub's own; undefined if there never was one. */
+  /**
+   * Opens or closes this hub's claim to long leases as needed, and returns all known claims for a message; undefined if
+   * there never was one.
+   */
   report(): Vector | undefined {
     const claims = this.#stored;
     const { hub } = this.#parts.ledger;
@@ -54,7 +57,10 @@ export class LeaseClaims {
     return this.#parts.ports.log.remembered("claims") === undefined ? undefined : this.#stored;
   }
 
-  /** Stores a message's claims. Call this before logging its events, which may otherwise count as applied too early. */
+  /**
+   * Stores the long-lease claims from another hub's message. Call this before logging the message's purges, which may
+   * otherwise count as applied too early.
+   */
   merge(theirs: Vector | undefined): void {
     if (theirs === undefined || coversAll(this.#stored, theirs)) return;
     const claims = { ...join(this.#stored, theirs) };
@@ -86,7 +92,7 @@ export class LeaseClaims {
     // mutant: long-leases-unannounced
     const isKnown = this.#lacking().length === 0;
     if (!isOpen(counter) || !isKnown) return false;
-    // From now on it does not matter whether the other hubs respond: a new log gets the claim when it joins.
+    // Once all hubs have the claim, it needs no further confirmation: a hub with a new log gets it when it joins.
     log.remember("claimed", claim);
     return true;
   }

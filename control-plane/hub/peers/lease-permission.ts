@@ -48,7 +48,7 @@ export class LeasePermission {
   readonly #hearing = new Hearing();
   readonly #logged: LoggedHearing;
   readonly #allWaitForServing: boolean;
-  /** The regions whose hubs have a query in progress. */
+  /** The regions to whose hubs a query is in flight. */
   readonly #queried = new Set<RegionId>();
 
   constructor(joining: Joining, log: LogMetadata, setup: HubSetup, exchange: PeerExchange) {
@@ -74,8 +74,8 @@ export class LeasePermission {
     // mutant: hearing-from-the-response, with this.#hearing.heard(response.region, this.#exchange.now());
     this.#hearing.heard(response.region, requestedAt);
     const since = this.#hearing.since(this.#needed);
-    // `since` is logged only if it is recent. It dates from an earlier round of queries until enough hubs have
-    // responded to this one.
+    // `since` is the oldest of the hearings that a lease needs. It is not logged while it still dates from an earlier
+    // round of queries.
     if (since !== undefined && requestedAt - since < HEARING / 2) this.#logged.note(since);
   }
 
@@ -113,7 +113,7 @@ export class LeasePermission {
   /**
    * Decides on a lease without waiting for other hubs. `provisional`: the shard gets a provisional lease. `hearing`: it
    * gets none yet. `decided`: the caller should use `mayLease`, either because that need not wait, or because this hub
-   * has not joined, so its purges are of no use yet.
+   * has not joined, so it may still lack purges.
    */
   atOnce(): "decided" | "provisional" | "hearing" {
     this.#renew();
@@ -142,7 +142,9 @@ export class LeasePermission {
     return this.#logged.at;
   }
 
-  /** Renews the logged hearing with the fewest queries. It tries `regions` in order, one more for each that fails. */
+  /**
+   * Queries just enough hubs to renew the hearing, and logs it. Tries `regions` in order, one more for each that fails.
+   */
   async hearFrom(regions: readonly RegionId[]): Promise<void> {
     const requestedAt = this.#exchange.now();
     const isHeard = (region: RegionId): boolean => this.#isHeard(region, between(requestedAt, this.#exchange.now()));
@@ -173,8 +175,8 @@ export class LeasePermission {
   }
 
   /**
-   * Whether the hub may grant leases already, or pending queries cannot allow it either. Hubs that have just failed to
-   * respond are not waited for.
+   * Whether waiting is over: the hub may grant leases, or the queries in flight are too few to permit that. Queries to
+   * hubs that have just failed do not count.
    */
   #isDecided(): boolean {
     const mayRespond = (region: RegionId): boolean => this.#queried.has(region) && !this.#isFailing(region);
@@ -265,7 +267,7 @@ class LoggedHearing {
     this.#log = log;
     this.#regions = regions;
     const logged = JSON.parse(log.remembered("heard") ?? "{}") as { regions?: RegionSet; at: EpochMillis };
-    // The record is void if the set of regions has changed, because the same hubs may be too few now.
+    // The logged hearing is ignored if the set of regions has changed, because the hubs heard may be too few now.
     if (logged.regions !== regions) return;
     this.at = logged.at;
     // mutant: logged-hearing-is-new, with epochMillis(logged.at + HEARING)

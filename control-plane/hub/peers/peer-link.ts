@@ -14,7 +14,7 @@ import { HUB_LIMITS } from "../limits.ts";
 export const GOSSIP_PAUSE_MILLIS = 20;
 
 export interface PeerLink {
-  /** The peer's vector once all messages in flight have arrived. Later events are sent next. */
+  /** The vector that the peer will have once all messages in flight have arrived. The next message starts after it. */
   sent: Vector;
   inFlight: number;
   /** When new events were last sent. */
@@ -40,7 +40,6 @@ export function noteResponse(link: PeerLink, now: EpochMillis): void {
   link.respondedAt = now;
 }
 
-/** A query sent at `requestedAt` failed at `now`. */
 export function noteFailure(link: PeerLink, requestedAt: EpochMillis, now: EpochMillis): void {
   link.failedAt = now;
   link.lastFailedAt = now;
@@ -72,8 +71,8 @@ export function isFailing({ silentSince: since, lastFailedAt }: PeerLink, now: E
 }
 
 /**
- * Since when queries over this link have failed; undefined if the last one got a response, or if none was sent within a
- * hearing, since an old failure says nothing about the link now.
+ * Since when queries over this link have failed; undefined if the last one got a response, or if none failed within
+ * `hearingMillis`, since an old failure says nothing about the link now.
  */
 export const silentSince = (link: PeerLink, now: EpochMillis): EpochMillis | undefined =>
   isFailing(link, now) ? link.silentSince : undefined;

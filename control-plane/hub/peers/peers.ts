@@ -33,19 +33,19 @@ import { isOpen, newLink, noteFailure, noteResponse, type PeerLink, pauseLeft } 
 import { Quorum } from "./quorum.ts";
 import { RepairAlarm } from "./repair-alarm.ts";
 
-/** The most round trips in one exchange with a hub. The next repair sends the remaining events. */
+/** The maximum number of round trips in one exchange with a hub. Remaining events are sent at a later alarm. */
 const GOSSIP_ROUNDS = 64;
 
 /** The hub's reactions to messages from peers. */
 export interface PeersEvents {
-  /** These events were received and logged. */
+  /** Called after events from another hub were logged. */
   received(events: readonly ControlEvent[]): void;
   /**
    * Called when this hub has missed the events up to `upTo`, and the hub of `by` has dropped them. They may have purged
    * anything.
    */
   emptied(upTo: readonly Dot[], by: RegionId): void;
-  /** The log was abandoned and a new one begun. */
+  /** Called after the hub has abandoned its log for a new one. */
   restarted(): void;
   /** Called after each exchange, so that waiting requests check their conditions again. */
   changed(): void;
@@ -57,7 +57,6 @@ export class Peers {
   readonly #events: PeersEvents;
   readonly #region: RegionId;
   readonly #regions: RegionSet;
-  /** The other configured regions. */
   readonly others: readonly RegionId[];
   readonly #held: PeerVectors;
   readonly #links = new Map<RegionId, PeerLink>();
@@ -132,7 +131,7 @@ export class Peers {
         const request = this.#request(link, scope);
         const response = await this.#ports.peers.exchange(region, request);
         this.#processResponse(response, link);
-        // A response to a query from before an abandoned log proves nothing about the new one.
+        // The response counts as a hearing only if this hub has not replaced its log since the query.
         if (this.#ledger.hub === hub) this.#hear(response, requestedAt);
         this.#events.changed();
         // If this hub abandoned its log meanwhile, the exchange ends, and the new log's events are pushed instead.
@@ -168,8 +167,8 @@ export class Peers {
     if (stored.fresh.length > 0 && !areFew(this.others.length)) this.push();
     this.plan(stored.fresh.length > 0 ? "soon" : "as-before");
     const { hub, vector, settled } = this.#ledger;
-    // New events reach the sender from the hubs that logged them. So the response to a push has only settled events,
-    // which the sender must have missed.
+    // The response to a push has only settled events, which the sender must have missed. It gets newer ones directly
+    // from the hubs that logged them.
     const upTo = request.news === true ? settled : vector;
     const { base, ...batch } = deltaFor(this.#ledger, this.#ports.log, upTo, request.vector);
     const state = { base, ...this.#holdings() };
@@ -179,7 +178,7 @@ export class Peers {
     return stored.conflicting.has(request.from) ? { ...response, restored: true } : response;
   }
 
-  /** Another hub has reported its vector in a response about purges. */
+  /** Records the vector that another hub sent with its response to a query for purges' states. */
   reported({ region, regions, hub, vector }: AwaitResponse): void {
     this.#recordPeer({ region, regions, hub, vector });
   }
@@ -218,7 +217,7 @@ export class Peers {
     if (nextAt !== undefined) this.#alarm.by(nextAt);
   }
 
-  /** Joins, sends hubs the events that they lack, and plans a retry if that did not succeed. */
+  /** Tries to join if needed, sends other hubs the events that they lack, and schedules a retry if work remains. */
   async #repair(): Promise<void> {
     if (this.joining.isPending) await this.consult(this.others);
     if (this.#isPending()) {
@@ -287,7 +286,8 @@ export class Peers {
     this.claims.responded(response);
     const peer = this.#recordPeer(response, reportedVectors(response));
     this.plan();
-    // While other messages are in flight, their events may still arrive. The last response shows which were lost.
+    // Only the last response in flight resets `sent`, so that lost events are resent. Until then, missing events may
+    // still arrive.
     link.sent = link.inFlight === 1 ? peer.vector : join(link.sent, peer.vector);
   }
 
@@ -326,7 +326,8 @@ export class Peers {
     const { [this.#region]: _own, ...others } = regions === this.#regions ? held : {};
     const reported = this.#held.addReports(others, regions, this.#ledger.replaced, now);
     for (const peer of own.grew ? [own.peer, ...reported] : reported) {
-      // Stored only if the peer is now up to date. After a restart the others are queried again, which is always safe.
+      // A peer's vector is stored only if it is up to date. After a restart, the other peers are queried again, which
+      // is always safe.
       if (coversAll(peer.vector, this.#ledger.vector)) this.#ports.log.savePeer(peer);
     }
     return own.peer;

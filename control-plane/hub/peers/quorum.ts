@@ -27,7 +27,7 @@ export class Quorum {
   readonly #regions: RegionSet;
   readonly #others: readonly RegionId[];
   readonly #now: () => EpochMillis;
-  /** What is known of the hubs' identities; computed when it is needed after new events. */
+  /** A cache of which hub ids are current and which are replaced. */
   #identities: Identities | undefined;
   /**
    * A cache of since when a majority has had each recently queried event. An entry stays true even if a log is lost,
@@ -93,7 +93,7 @@ export class Quorum {
     this.learned();
   }
 
-  /** For each hub that has the event, since when it is known to. */
+  /** For each hub that has the event, the time since which it is known to have had it. */
   #holdersSince(dot: Dot): EpochMillis[] {
     const heldFor = this.#ledger.heldFor(dot);
     const own = heldFor === undefined ? [] : [epochMillis(this.#now() - heldFor)];

@@ -48,7 +48,10 @@ export class RepairAlarm {
     else if (stored !== undefined && stored > this.#ports.now()) this.#at = stored;
   }
 
-  /** Sets the alarm. `soon`: there are new events, so earlier failures do not delay it. An earlier alarm stays. */
+  /**
+   * Schedules a resend to hubs that lack events, unless an earlier alarm is set. `soon`: there are new events, so the
+   * back-off is skipped.
+   */
   set(when: "soon" | "as-before"): void {
     if (when === "as-before" && this.#isRepairPlanned) return;
     this.#isRepairPlanned = true;
