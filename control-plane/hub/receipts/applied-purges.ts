@@ -57,8 +57,8 @@ export class AppliedPurges {
   #planMark(): void {
     const at = this.#nextChangeAt;
     const delay = between(this.#context.now(), at);
-    // The delay exceeds a lease only if the clock was set back. A timer would then keep the hub running, and billed,
-    // for that long.
+    // No timer is set for longer than a lease lasts. That delay means that the clock was set back, and would keep the
+    // hub running and billed.
     const isNeeded = this.#pending.size > 0 && delay <= LEASES_EXPIRE_AFTER;
     if (isNeeded && this.#nextMark !== undefined && this.#nextMark.at <= at) return;
     this.#nextMark?.timer.cancel();
@@ -109,7 +109,7 @@ export class AppliedPurges {
   /** When the purge was applied, or will be once long leases have expired; undefined while it waits for shards. */
   #loggedAt(dot: Dot): EpochMillis | undefined {
     const name = formatDot(dot);
-    // Acknowledgements are handled as they arrive; only the end of a lease comes without a message.
+    // Checks the pending purges again if a lease may have expired, since no message announces that.
     if (this.#pending.size > 0 && this.#context.now() >= this.#nextChangeAt) this.mark();
     if (this.#pending.has(name)) return undefined;
     const known = this.#appliedAt.get(name) ?? this.#context.log.appliedAt(dot);

@@ -13,7 +13,7 @@ import type { EventLog } from "../log/log.ts";
 
 export class Completions {
   readonly #log: EventLog;
-  /** A cache of the log's results for recently queried purges. The latest query comes last. */
+  /** Caches when recently queried purges became complete; undefined for those that have not. */
   readonly #known = new Map<string, EpochMillis | undefined>();
 
   constructor(log: EventLog) {

@@ -23,8 +23,8 @@ import { PurgedEntryCounts } from "./purged-entry-counts.ts";
 /** The hub stops sending purges to a shard after this many messages without progress. */
 const APPLY_ROUNDS = 4;
 /**
- * The most acknowledgements of one isolate that are waiting to take effect at the edges. A further one is merged into
- * the last.
+ * The maximum number of an isolate's purge acknowledgements that may wait to take effect at the edges. A further one is
+ * merged into the last.
  */
 const MAX_ACKNOWLEDGEMENTS = 16;
 
@@ -73,22 +73,20 @@ export interface LeaseHoldersContext {
   purges(): PurgeSet;
   /** What shards must know besides purges. */
   regionState(): Pick<ApplyRequest, "drained" | "versions">;
-  /** Called when a holder has acknowledged purges. */
+  /** Called when an isolate has acknowledged purges. */
   acknowledged(): void;
 }
 
 export class LeaseHolders {
   readonly #context: LeaseHoldersContext;
-  /** The holders, by their isolate's name. An idle shard has the key from `idleShard`. */
+  /** The isolates that may have a lease, by name. An idle shard is listed under the key from `idleShard`. */
   readonly #holders = new Map<string, Holder>();
-  /** The number of entries that purges invalidated. */
   readonly entryCounts: PurgedEntryCounts;
-  /** Holders with a message in flight. */
+  /** The lease holders to which a message is in flight. */
   readonly #sending = new Set<Holder>();
   /** When all leases from before this hub started have expired. */
   earlierLeasesUntil: EpochMillis;
   #drainsVersion = 0;
-  /** When the latest purge was logged. */
   #purgedAt = epochMillis(0);
   /**
    * For each recent purge, the hub's vector at that time, and when the hub stops waiting for idle shards to acknowledge
@@ -110,8 +108,8 @@ export class LeaseHolders {
     const { shard, isolate } = request;
     const syncedAt = this.#context.now();
     const before = this.#live().get(isolate);
-    // A new holder serves nothing stored until the sync's response brings it all purges, so they count as applied. A
-    // holder that renews its lease keeps serving meanwhile, so only what it reports counts.
+    // An isolate without a lease serves nothing stored until this response brings it all purges, so they count as
+    // applied. One that renews its lease keeps serving meanwhile, so only the purges that it reports count.
     if (before === undefined) {
       const { vector } = this.#context.purges();
       const common = { shard, syncedAt, drains: this.#drainsVersion };
@@ -129,7 +127,7 @@ export class LeaseHolders {
     return this.#shardsOf([...this.#live().values()].filter(({ isIdle }) => !isIdle));
   }
 
-  /** The leases that may be valid, besides those of an earlier instance. */
+  /** The leases that may still be valid, except those granted before the hub restarted. */
   get leases(): readonly HeldLease[] {
     return [...this.#live()]
       .filter(([, { isIdle }]) => !isIdle)
@@ -142,7 +140,8 @@ export class LeaseHolders {
     else this.entryCounts.skip(dots);
     this.#purgedAt = this.#context.now();
     this.#deadlines.push({ vector: this.#context.purges().vector, at: addMillis(this.#purgedAt, LEASES_EXPIRE_AFTER) });
-    // A purge extends the logged expiry of leases, so that a restarted hub also waits for shards without a lease.
+    // A purge is logged like a new lease, because shards without one may still release a response. A restarted hub then
+    // waits for them too.
     this.#noteLeases(this.#purgedAt);
     this.#holdIdle(dots);
     for (const holder of this.#live().values()) void this.#send(holder);
@@ -304,7 +303,7 @@ export class LeaseHolders {
     }
   }
 
-  /** Sends one message. Returns whether the holder made progress. */
+  /** Sends a lease holder one message with the purges that it lacks. Returns whether it acknowledged any. */
   async #sendOnce(holder: Holder): Promise<boolean> {
     const before = holder.known;
     const drains = this.#drainsVersion;

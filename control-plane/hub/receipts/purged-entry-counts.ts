@@ -14,7 +14,7 @@ import type { EventLog } from "../log/log.ts";
  * wake up.
  */
 export const COUNT_ENTRIES_MILLIS = 1_000;
-/** For how many recent purges the count is kept. Each takes about 40 bytes. */
+/** For how many recent purges the number of invalidated entries is kept. Each takes about 40 bytes. */
 export const COUNTED_PURGES = 500;
 
 type CountLog = Pick<EventLog, "remembered" | "remember">;

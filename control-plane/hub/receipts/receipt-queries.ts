@@ -11,13 +11,15 @@ import { HUB_LIMITS } from "../limits.ts";
 import type { PeerPort } from "../ports.ts";
 import type { Completions } from "./completions.ts";
 
-/** The most queries that other hubs may hold open at once. With one per region, that is enough for nine regions. */
+/**
+ * The maximum number of this hub's long-polling queries at once. With one per other region, that is enough for nine
+ * regions.
+ */
 const AWAIT_CONCURRENCY = 8;
 
 /** Called with a region's response to a query for `dots`. */
 export type OnResponse = (response: AwaitResponse, dots: readonly Dot[]) => void;
 
-/** The content of the next query to a region. */
 interface QueryBatch {
   readonly dots: Map<string, Dot>;
   /** How long the region may delay its response. */
@@ -38,8 +40,7 @@ export class ReceiptQueries {
   readonly #onResponse: OnResponse;
   readonly #completions: Completions;
   /**
-   * Each region's two queues, for queries that are held open and for immediate ones. The least recently served comes
-   * first.
+   * Each region's two queues, for long-polling queries and for immediate ones. The least recently served comes first.
    */
   readonly #queues = new Map<string, Queue>();
   #held = 0;
