@@ -9,9 +9,9 @@ import type { VersionId } from "../../../config/runtime/version.ts";
 import type { Dot } from "../../purge/vector.ts";
 import { ROLLOUT_LIMITS } from "./limits.ts";
 
-/** The fewest errors that can end a canary: a few always occur. */
+/** The minimum number of errors that can fail a canary: a few always occur. */
 export const CANARY_ERRORS = 5;
-/** How much the share of errors may rise: to twice the usual share, plus this. */
+/** A canary fails if its error rate exceeds twice the usual rate plus this, given at least `CANARY_ERRORS` errors. */
 const CANARY_ERROR_SHARE = 0.02;
 
 /** A canary: one region uses a configuration version before the others. */
@@ -32,7 +32,7 @@ export interface RequestCounts {
   readonly originErrors: number;
 }
 
-/** What each region's meter has counted; regions that do not respond are absent. */
+/** Each region's counts of requests and errors; regions that do not respond are absent. */
 export type CountsByRegion = Readonly<Partial<Record<RegionId, RequestCounts>>>;
 
 /** The counts of the region that tries the version, and the sum of all others. */

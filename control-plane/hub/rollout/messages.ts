@@ -12,7 +12,7 @@ import type { ActiveVersions, VersionContent, VersionId } from "../../../config/
 import type { Message } from "../messages.ts";
 import type { RequestCounts } from "./canary.ts";
 
-/** Writes a version, and has regions use it. */
+/** A command that logs a configuration version and activates it. */
 export type VersionCommand = Message<"versions">;
 
 /** Ends a canary: every region returns to the version before. */
@@ -75,7 +75,7 @@ export interface RolloutState {
   readonly versions: readonly VersionSummary[];
   readonly activations: readonly ActivationSummary[];
   readonly trial?: CanaryState;
-  /** The largest version that this hub accepts. Absent up to release 0.3.0. */
+  /** The maximum size of a configuration version at this hub. Absent up to release 0.3.0. */
   readonly versionBytes?: number;
 }
 

@@ -98,7 +98,7 @@ export class OwnVersionKeeper {
     const edgesUntil = isLater ? last : present.edgesUntil;
     if (isChanged || isLater)
       ports.log.remember("version", JSON.stringify({ version, since, edgesUntil } satisfies UsedVersion));
-    // At the end of its lease, a shard may still confirm the previous version to an edge.
+    // The wait includes a whole lease, during which a shard may still confirm the previous version to an edge.
     const inForceAt = epochMillis(Math.max(since + LEASES_EXPIRE_AFTER + LIMITS.versionHeldMillis, edgesUntil ?? 0));
     const isInForce = ports.now() >= inForceAt;
     return { version, inForceAt: since > 0 || edgesUntil !== undefined ? inForceAt : undefined, isInForce, problem };

@@ -1,5 +1,5 @@
-// What a hub needs of its platform for versions of the configuration: whether its release can use one, and the regions'
-// counts.
+// The platform's part in a rollout: checking whether this release can use a configuration version, and reading the
+// regions' request counts.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { callNode } from "../../../config/rpc/call-node.worker.ts";
@@ -35,7 +35,7 @@ export const usableBy = (env: Environment): Usable => ({
 export const countsLateIn = (env: Environment): Millis =>
   millis(ownRegion(env) === undefined ? COUNTS_LATE_MILLIS : COUNTS_LATE_LOCAL_MILLIS);
 
-/** What each region's meter has counted. A meter that does not respond in time is left out. */
+/** Reads each region's counts of requests and errors. A meter that does not respond in time is left out. */
 export async function readCounts(env: Environment, after: After): Promise<CountsByRegion> {
   const read = async (region: RegionId): Promise<readonly (readonly [RegionId, RequestCounts])[]> => {
     try {
@@ -43,7 +43,6 @@ export async function readCounts(env: Environment, after: After): Promise<Counts
       const { totals } = await callNode<MeterTotals>(nodesOf(env).meter(region), request);
       return [[region, countsIn(totals.counters)]];
     } catch {
-      // A region that cannot be reached is an expected state.
       return [];
     }
   };

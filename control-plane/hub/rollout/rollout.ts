@@ -58,7 +58,7 @@ import { endReplacedVersions } from "./replaced-versions.ts";
 const CANARY_LOST_MILLIS = 30_000;
 /** The shortest pause between two readings of the meters during a canary. */
 const CANARY_LOOK_MILLIS = 1_000;
-/** The most version switches that the history lists, newest first. */
+/** The maximum number of version switches that the history lists, newest first. */
 const ACTIVATIONS_LISTED = 50;
 
 export interface RolloutContext {
@@ -114,7 +114,7 @@ export class Rollout {
     return Object.keys(active).length === 0 ? undefined : active;
   }
 
-  /** The longest lease of the routes that the own region uses; undefined if none has a long one. */
+  /** The longest edge lease among the routes of this hub's region; undefined if none has a long one. */
   get longLease(): Millis | undefined {
     const { setup, ledger } = this.#context;
     const { version } = this.#own.state(this.#read().versions, ledger.membership);
@@ -223,8 +223,8 @@ export class Rollout {
   ): ControlEvent {
     const { ledger, setup, ports } = this.#context;
     const compiled = setup.usable?.compiled ?? "";
-    // Even with a slow clock, the event must follow the region's last decision. It adds 2 ms, because
-    // replaced-versions.ts may date that decision's end 1 ms after it.
+    // Even with a slow clock, the event must follow the region's last decision. It is dated at least 2 ms later,
+    // because replaced-versions.ts may date that decision's end 1 ms after it.
     const at = epochMillis(Math.max(ports.now(), (activationsOf(ledger.membership).get(region)?.at ?? 0) + 2));
     return ledger.append<ActivationEvent>({ kind: "activation", region, version, compiled, ...how }, at);
   }
@@ -234,7 +234,9 @@ export class Rollout {
     return { region, version, since, seconds, counts: this.#watch.countsOf(canary) };
   }
 
-  /** If the own region tries a version, decides whether all regions use it, or none. */
+  /**
+   * If this hub's region runs a canary, promotes its version to all regions or rolls it back, once there is a result.
+   */
   async #evaluate(): Promise<void> {
     const { setup, ports, ledger } = this.#context;
     const { canary, versions } = this.#read();
@@ -249,10 +251,12 @@ export class Rollout {
     const { problem } = this.#own.state(versions, ledger.membership);
     if (problem !== undefined)
       return this.#returnToSettled({ by, reason: `${canary.region} cannot use it: ${problem}` });
-    // The meters are first read before the shards use the version, so that its errors stay out of the baseline.
+    // The first call reads the baseline from the meters. It comes before shards use the new version, so the baseline
+    // has none of its errors.
     const verdict = await this.#watch.evaluate(canary);
     if (verdict === undefined || verdict.kind === "continues") return;
-    // Others may have ended the canary while this region did not reach them. That must not bring the version back.
+    // Before promoting the version, the hub catches up with the others: they may have ended the canary while this
+    // region was cut off.
     if (verdict.kind === "passed" && !(await this.#context.isCurrent())) return;
     if (this.#read().canary?.dot !== canary.dot) return;
     if (verdict.kind === "failed") return this.#returnToSettled({ by, reason: verdict.reason });
@@ -327,7 +331,7 @@ class CanaryWatch {
     if (counts === undefined || Math.abs(between(this.#lookedAt, now())) < CANARY_LOOK_MILLIS) return undefined;
     this.#lookedAt = now();
     const counted = await counts();
-    // Without its own counts a region proves nothing.
+    // The canary cannot be evaluated if its region's meter did not respond.
     if (counted[region] === undefined) return undefined;
     const activation = formatDot(dot);
     const stored = log.remembered("trial");
