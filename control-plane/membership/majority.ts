@@ -14,5 +14,5 @@ export const quorumOf = (regions: number): number => Math.ceil(regions / 2);
 
 export const regionSet = (regions: readonly RegionId[]): RegionSet => [...regions].sort().join();
 
-/** The regions of a set, some of which this version may not know. */
+/** The region ids in a set, which may include some that this release does not know. */
 export const regionsIn = (set: RegionSet): readonly string[] => set.split(",");

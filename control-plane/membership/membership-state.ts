@@ -68,7 +68,6 @@ export const activationForAll = ({ events }: Events): ActivationEvent | undefine
     )
     .sort(newestFirst)[0];
 
-/** The decisions of these kinds that are in effect. */
 const decisionsIn = <Of extends RegionDecision>({ events }: Events, ...kinds: readonly Of["kind"][]): Decisions<Of> =>
   events
     .filter((event): event is MembershipEvent & Of => (kinds as readonly string[]).includes(event.kind))
@@ -144,7 +143,7 @@ export function stateAfterDropping(
   return { events, replaced: [...replaced].sort() };
 }
 
-/** A hub's state with the vector of the events that it follows from. */
+/** A hub's membership state, with the vector of the events from which it was derived. */
 export type CoveredState = MembershipState & { readonly vector: Vector };
 
 /**
@@ -168,7 +167,9 @@ export function mergedState(mine: CoveredState, theirs: CoveredState, own: HubId
 /** The event in effect for each region. */
 export type Decisions<Of extends RegionDecision> = ReadonlyMap<RegionId, Of>;
 
-/** The decisions after `event`. Commutes and is idempotent. */
+/**
+ * Puts `event` in effect for its region, unless a later decision is. The order and repetition of events do not matter.
+ */
 export function withDecision<Of extends RegionDecision>(decisions: Decisions<Of>, event: Of): Decisions<Of> {
   const current = decisions.get(event.region);
   return current !== undefined && !isLater(event, current) ? decisions : new Map(decisions).set(event.region, event);

@@ -8,11 +8,11 @@ import { covers, formatDot, type Vector } from "../purge/vector.ts";
 
 /** A token that has neither expired nor been revoked. Its `validFrom` may still lie ahead. */
 export interface ActiveToken extends TokenGrant, Pick<TokenEvent, "creators"> {
-  /** Its event's dot, as `formatDot` writes it. */
+  /** The dot of the event that created the token, as text. */
   readonly id: string;
   readonly createdAt: EpochMillis;
   readonly createdBy: string;
-  /** Whether another secret has replaced it, so that `expiresAt` is the end of the overlap. */
+  /** Whether a rotation has replaced this token, so that it expires when the grace period ends. */
   readonly replaced: boolean;
 }
 
@@ -75,7 +75,6 @@ export function tokenEventsInEffect(
 
 type Revocations = ReadonlyMap<string, readonly RevokeEvent[]>;
 
-/** Groups the revocations by their token's dot. */
 const revocations = (events: readonly MembershipEvent[]): Revocations =>
   Map.groupBy(
     events.filter((event) => event.kind === "revoke"),
