@@ -1,5 +1,5 @@
-// Brings a local run's routes and origins in line with its file, unless an applied version is newer (newer-word.ts).
-// It calls a region's own control port, because the doors are closed during a start and a restart.
+// Brings a local run's routes and origins in line with its file, unless an applied version is newer (newer-word.ts). It
+// calls a region's own control port, because the local proxies forward nothing during a start and a restart.
 
 import { ENDLESS_MILLIS } from "../../../config/runtime/time/waits.ts";
 import { SAVED_COMMENT } from "../../../config/runtime/version.ts";
@@ -17,12 +17,14 @@ import { type AppliedVersion, appliedAfter, holdingAtStart } from "./newer-word.
 
 /** How many times a saved file is sent if it conflicts with a concurrent `config apply`. */
 const ATTEMPTS = 3;
-/** Calls have no timeout: on a busy machine, one would report a save as refused that later takes effect. */
+/**
+ * Calls have no timeout: on a busy machine, a timeout would report a save as refused although it later takes effect.
+ */
 const NO_TIMEOUT = { timeoutMillis: ENDLESS_MILLIS };
 /** How many changed settings a message lists by name. */
 const NAMED_CHANGES = 4;
 
-/** The routes and origins of a file, as the run has them. */
+/** A configuration file's routes and origins, adapted to this run, and when the file was saved. */
 export interface SavedSettings {
   readonly settings: WrittenSettings;
   readonly savedAt: number;
