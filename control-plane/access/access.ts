@@ -9,7 +9,7 @@ import type { TokenRights } from "../purge/event.ts";
 import { parseHostScope } from "../purge/scope.ts";
 import { webhookError } from "./webhook.ts";
 
-/** The most tokens in the secret API_TOKENS, and below, hosts per token. Each request is compared with every token. */
+/** The maximum number of tokens in the secret API_TOKENS. Each request is compared with every token. */
 export const MAX_API_TOKENS = 256;
 const TOKEN_HOSTS = 256;
 
@@ -24,8 +24,8 @@ export interface TokenRecord {
    */
   readonly hosts?: readonly string[];
   /**
-   * The token's id at the hubs. Only tokens created at run time have an id, prefixes, tags (`shop-*` is a wildcard) and
-   * times.
+   * The token's id at the hubs; absent unless it was created at run time. Only such tokens have `prefixes`, `tags`
+   * (`shop-*` is a wildcard) and times.
    */
   readonly id?: string;
   readonly prefixes?: readonly string[];
@@ -48,7 +48,7 @@ export const recordOf = <Token extends TokenRights>(
   scopes: token.scopes.filter((scope): scope is AccessScope => (ACCESS_SCOPES as readonly string[]).includes(scope)),
 });
 
-/** A deployment's records, or why its secret is invalid. */
+/** The tokens in the secret API_TOKENS, or why it is invalid. */
 export type ParsedTokens =
   | { readonly kind: "tokens"; readonly tokens: readonly TokenRecord[] }
   | { readonly kind: "invalid"; readonly detail: string };
@@ -138,7 +138,7 @@ export function findToken(tokens: readonly TokenRecord[], digest: string): Token
 export const bearerToken = (header: string | null | undefined): string | undefined =>
   /^bearer +([\w\-.~+/]+=*) *$/i.exec(header ?? "")?.[1];
 
-/** Allowed, or the scopes of which the token needs one. */
+/** The result of an access check. If denied, any one of the scopes in `missing` would suffice. */
 export type Authorization =
   | { readonly kind: "allowed" }
   | { readonly kind: "denied"; readonly missing: readonly AccessScope[] };

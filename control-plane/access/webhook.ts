@@ -33,6 +33,6 @@ export function webhookError(rights: Rights): string | undefined {
     : undefined;
 }
 
-/** A path for logs and messages: without any token's text, also where a webhook's address was pasted wrongly. */
+/** Redacts tokens from a request path for logs and messages, even if a webhook's address was pasted wrongly. */
 export const withoutSecret = (path: string): string =>
   path.replace(/(\/webhooks?\/+).+/is, "$1SECRET").replace(/mrd_[\w-]{20,}/g, "SECRET");
