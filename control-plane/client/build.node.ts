@@ -19,7 +19,7 @@ import { declarationOf } from "../api/type-text.ts";
 const HERE = fileURLToPath(new URL(".", import.meta.url));
 const OUTPUT = `${HERE}dist/`;
 
-/** The messages of `messages.ts`, by the names that it exports. */
+/** The request schemas, by the type names that `messages.ts` exports. */
 const REQUESTS = {
   PurgeRequest: purgeBodySchema,
   PrefetchRequest: prefetchBodySchema,
@@ -50,7 +50,6 @@ function messageTypes(): string {
   return [...declared.values()].join("\n");
 }
 
-/** Writes the client's type declarations to `dist/`. */
 function declareClient(): void {
   const folder = mkdtempSync(join(tmpdir(), "meridian-client-"));
   try {

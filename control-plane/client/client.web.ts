@@ -37,7 +37,10 @@ export { type NextHandlerOptions, nextCacheHandler } from "./next-handler.web.ts
 export { MeridianError };
 
 export interface MeridianOptions {
-  /** The control API's address: scheme, host and port. It may be a variable that is not set: then every call throws. */
+  /**
+   * The control API's address: scheme, host and port. If undefined, as from an unset environment variable, every call
+   * throws.
+   */
   readonly api: string | undefined;
   /**
    * A token of the deployment, with the scopes that the calls need: `purge`, `prefetch`, `read`. It may be omitted if
@@ -110,7 +113,7 @@ export class MeridianClient {
     const { wait = "accepted", timeoutSeconds = 30 } = request;
     const response = await send(this.#options, {
       path: PATHS.purge,
-      // Repetitions with the same key are one purge.
+      // `request` has an idempotency key, so retries make only one purge.
       body: { ...request, wait, timeoutSeconds },
       timeoutMillis: timeoutSeconds * 1000 + CLIENT_LIMITS.clientResponseMillis,
     });
@@ -179,7 +182,7 @@ export class MeridianClient {
   }
 }
 
-/** `crypto.randomUUID` is missing on pages without TLS. */
+/** A random idempotency key. `crypto.randomUUID` is not used, because pages without TLS lack it. */
 const randomKey = (): string =>
   Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
 
@@ -241,7 +244,6 @@ function errorOf(api: string, failure: CallFailure): MeridianError {
   return new MeridianError(diversion.code, `${diversion.summary} ${diversion.advice}`);
 }
 
-/** The error for a response that is not the API's. */
 const notTheApi = (api: string, status: number): MeridianError =>
   new MeridianError("not-the-api", `${api} responded with status ${status}, but it is not Meridian's control API`);
 

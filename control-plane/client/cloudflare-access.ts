@@ -18,7 +18,10 @@ export type ServiceTokenNames = { readonly [Part in keyof ServiceToken]: string 
 /** The published client's options for a service token's id and secret. */
 export const OPTION_NAMES: ServiceTokenNames = { clientId: "access.clientId", clientSecret: "access.clientSecret" };
 
-/** Whether a text can be a token or a part of one. An HTTP client refuses others with an error that quotes them. */
+/**
+ * Whether a text is visible ASCII, as tokens are. An HTTP client may refuse other header values with an error that
+ * reveals them.
+ */
 export const isTokenText = (text: string): boolean => /^[!-~]+$/.test(text);
 
 /** What is wrong with a service token; undefined if it can be sent, or if both parts are empty. */
@@ -53,7 +56,7 @@ export interface Diversion {
   readonly code: "access-refused" | "not-the-api";
   readonly summary: string;
   readonly advice: string;
-  /** Set if Cloudflare did not run the Worker to its end because of a limit. */
+  /** The limit of the Cloudflare plan that stopped the Worker, if any. */
   readonly limit?: PlanLimit;
 }
 

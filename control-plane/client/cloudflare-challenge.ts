@@ -14,7 +14,7 @@ export const CHALLENGE_ADVICE =
 export const WORKERS_DEV_CHALLENGE_ADVICE =
   "No setting of yours turns that off on workers.dev. Use a browser, or try again later or from another network";
 
-/** Whether a URL is on workers.dev, as a trial is. Such a host is in no zone of the user's. */
+/** Whether a URL is on workers.dev, as a trial deployment is. The user's zone settings do not apply there. */
 export const isOnWorkersDev = (url: string): boolean => /^https?:\/\/[^/?#]+\.workers\.dev\.?(?:[:/?#]|$)/i.test(url);
 
 /** What helps against a challenge at this URL, without a final full stop. */

@@ -38,7 +38,6 @@ export const furtherErrors = (problem: Problem): string[] =>
     .filter(({ detail }) => !problem.detail.includes(detail))
     .map(({ pointer, detail }) => `  ${pointer || "the body"}: ${detail}`);
 
-/** The API's problem as an error. */
 export function problemError(problem: Problem): MeridianError {
   const lines = [`${problem.title}: ${problem.detail}`, ...furtherErrors(problem)];
   return new MeridianError(problem.code, lines.join("\n"), { problem });

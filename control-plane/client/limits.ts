@@ -1,7 +1,9 @@
 // Limits of the published client.
 
 export const CLIENT_LIMITS = {
-  /** Attempts for one call: a restart of the API or a lost connection rarely costs more than one. */
+  /**
+   * The maximum number of attempts for one call. A restart of the API or a lost connection rarely costs more than one.
+   */
   clientAttempts: 4,
   /** The pause before the second attempt; it doubles for each one after that, and half of it is random. */
   clientPauseMillis: 500,
@@ -11,7 +13,7 @@ export const CLIENT_LIMITS = {
   clientLongestRetryAfterMillis: 60_000,
   /** The longest `Retry-After` that a call waits for. Beyond it, the caller decides. */
   clientRetryAfterMillis: 30_000,
-  /** Timeout for a response, in addition to the time for which the call itself tells the API to wait. */
+  /** The timeout for a response. A purge adds its `timeoutSeconds` to this. */
   clientResponseMillis: 15_000,
   /** Timeout for a prefetch, which the API ends after four minutes. */
   clientPrefetchMillis: 300_000,
@@ -26,10 +28,10 @@ export const CLIENT_LIMITS = {
   sitePurgeWaitMillis: 3_000,
   /** The pause before a site repeats a purge that failed in all attempts. */
   sitePurgeRetryMillis: 15_000,
-  /** The longest Next.js tag, as the API limits it. A longer tag is truncated, and so matches more. */
+  /** The maximum length of a Next.js tag, which is the API's limit. A longer tag is truncated, and so matches more. */
   nextTagCharacters: 1_024,
   /**
-   * The most characters in a page's tag header: nginx accepts 4 KiB of headers. A page with more gets the catch-all tag
+   * The maximum length of a page's tag header: nginx accepts 4 KiB of headers. A page with more gets the catch-all tag
    * `next-any` instead.
    */
   nextTagHeaderCharacters: 2_048,

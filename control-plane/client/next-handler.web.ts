@@ -117,7 +117,10 @@ function purgesOf({ cdn, site, purgeOnStart = true }: NextHandlerOptions): SiteP
   return purges;
 }
 
-/** Changes the value in place, because Next responds with the same object that it passes to `set`. */
+/**
+ * Adds a cached page's tags to its headers. It does so in place, because Next responds with the object that it passes
+ * to `set`.
+ */
 function addTags(value: NextValue | null | undefined): void {
   if (value?.headers) value.headers = withTags(value.headers);
 }

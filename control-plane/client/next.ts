@@ -11,7 +11,10 @@ const PATH_TAG = /^_N_T_(.*?)(?:\/(?:page|layout))?$/;
 /** The header for a page's tags. `Cache-Tag` would not do: Cloudflare hides it from Workers. */
 const TAG_HEADER = "edge-cache-tag";
 
-/** The tag of responses that cannot name their own tags. Every revalidation purges it. */
+/**
+ * The catch-all tag, for link prefetches and pages with too many tags. The cache handler purges it at every
+ * revalidation by tag or path.
+ */
 const ANY_TAG = "next-any";
 
 /**
@@ -108,6 +111,6 @@ function pathsIn(tags: readonly string[]): string[] {
 function urlAt(site: string, path: string): string {
   const url = new URL(site);
   url.pathname = `${url.pathname}/${path}`.replace(/\/+/g, "/").replace(/\/$/, "");
-  // The API refuses a final `*`, which it takes for a wildcard. Purges match both spellings.
+  // Escapes a final `*`, which the API would refuse as a wildcard. A purge of `%2A` matches `*` too.
   return url.href.replace(/\*$/, "%2A");
 }

@@ -5,7 +5,10 @@
 import http from "node:http";
 import { isLoopback } from "../../config/runtime/url/loopback.ts";
 
-/** A proxy's variable has no usable URL. The message omits the value, which may contain a password. */
+/**
+ * Thrown if a variable such as HTTPS_PROXY holds no usable URL. The message omits the value, which may contain a
+ * password.
+ */
 export class InvalidProxyError extends Error {}
 
 /** Whether an entry of NO_PROXY covers the URL: `*`, a host with its subdomains, or `*.host`, each with an optional port. */
@@ -69,7 +72,7 @@ export function proxyGlobalFetch(api: string): string | undefined {
   const { setGlobalProxyFromEnv } = http as { setGlobalProxyFromEnv?: (env: NodeJS.ProcessEnv) => unknown };
   if (setGlobalProxyFromEnv === undefined) return undefined;
   const proxy = proxyFor(api);
-  // Without `http_proxy`, Node reads the process's own HTTP_PROXY, and throws if that is no URL.
+  // `http_proxy` is set too. Otherwise Node would read the process's own HTTP_PROXY, and throw if that is no URL.
   if (proxy !== undefined) setGlobalProxyFromEnv({ http_proxy: proxy.href, https_proxy: proxy.href });
   return proxy?.host;
 }

@@ -18,7 +18,6 @@ export const failedRefill = (reason: string): PrefetchResult => ({
   failures: [{ url: "*", detail: `the refill got no result: ${reason}` }],
 });
 
-/** The distinct error messages of a refill. */
 export const refillErrors = ({ failures }: Pick<PrefetchResult, "failures">): string[] => [
   ...new Set(failures.map(({ url, detail }) => (url === "*" ? detail : `${url}: ${detail}`))),
 ];
@@ -27,7 +26,7 @@ export const refillErrors = ({ failures }: Pick<PrefetchResult, "failures">): st
 export const NOTHING_TO_REFILL =
   "Nothing was refilled: no matching URL is among the shared pages that visitors have requested.";
 
-/** The most skipped URLs that a refill's notes name. */
+/** The maximum number of skipped URLs that are listed after a refill. */
 const NAMED_SKIPS = 5;
 
 /** Notes on a refill's harmless omissions: skipped URLs, and recent requests that may not have been counted yet. */

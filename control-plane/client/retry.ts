@@ -24,7 +24,10 @@ export const mayRetry = ({ status, retryAfterMillis = 0, diversion }: FailedAtte
   retryAfterMillis <= CLIENT_LIMITS.clientRetryAfterMillis &&
   failures < CLIENT_LIMITS.clientAttempts;
 
-/** The pause in milliseconds. Half of it depends on `random`, from 0 to 1, so that many clients do not return at once. */
+/**
+ * The pause before a retry, in milliseconds. Half of it is scaled by `random`, from 0 to 1, so that clients do not all
+ * retry together.
+ */
 export function pauseAfter({ retryAfterMillis = 0 }: FailedAttempt, failures: number, random: number): number {
   const own = Math.min(CLIENT_LIMITS.clientLongestPauseMillis, CLIENT_LIMITS.clientPauseMillis * 2 ** (failures - 1));
   return Math.max(own * (0.5 + random / 2), Math.min(retryAfterMillis, CLIENT_LIMITS.clientLongestRetryAfterMillis));

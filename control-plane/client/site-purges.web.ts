@@ -10,11 +10,10 @@ export interface PurgingClient {
   purge(request: Omit<PurgeRequest, "dryRun">): Promise<unknown>;
 }
 
-/** The purges of one site in one process. */
 export class SitePurges {
   readonly #cdn: PurgingClient;
   readonly #site: string;
-  /** Why the whole site still has to be purged. */
+  /** The reason for a pending purge of the whole site; undefined if none is pending. */
   #due: string | undefined;
   #isSending = false;
 
@@ -26,7 +25,7 @@ export class SitePurges {
   /** Waits until a hard purge is complete, so that authors see their changes, but at most `sitePurgeWaitMillis`. */
   async purge(request: Omit<PurgeRequest, "dryRun">): Promise<void> {
     const sent = this.#cdn.purge({ ...request, wait: request.soft ? "accepted" : "complete" }).catch((error) => {
-      // This purge is in the hubs' logs, and continues by itself.
+      // `not-reached` is no failure: the purge was accepted, and completes by itself.
       if (error?.code === "not-reached") return;
       console.error(`Meridian: a purge failed, so all of ${this.#site} will be purged. ${error}`);
       void this.purgeAll("an earlier purge failed");

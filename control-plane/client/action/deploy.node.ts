@@ -35,7 +35,7 @@ function keepsImmutable(scopes: readonly Listed[]): true | undefined {
   throw new Error("keep-immutable works only with prefixes: purge urls and tags in a step of their own");
 }
 
-/** Shows an annotation. A line break would end the command, so it is escaped. */
+/** Shows a GitHub Actions annotation. Line breaks are escaped, since they would end the workflow command. */
 const annotate = (level: "error" | "warning", text: string): void =>
   console.log(`::${level}::${printable(text).replaceAll("%", "%25").replaceAll("\n", "%0A")}`);
 
@@ -108,7 +108,7 @@ async function purge(client: MeridianClient, what: PurgeRequest): Promise<Receip
   const request = {
     ...what,
     reason: input("reason") || undefined,
-    // The API refuses other values, and says which there are.
+    // The input is not validated here: the API refuses a wrong value, and lists the valid ones.
     wait: (input("wait") || "complete") as "complete",
     timeoutSeconds: Number(input("timeout-seconds") || 60),
     idempotencyKey: randomUUID(),

@@ -28,7 +28,7 @@ function hasPackages(): boolean {
     require.resolve("papaparse");
     return true;
   } catch {
-    // The inputs hold a token, which the installation does not need.
+    // The Action's inputs include a token, so they are hidden from `npm ci`.
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("INPUT_")));
     return spawnSync(INSTALL, { cwd: ROOT, env, shell: true, stdio: "inherit", timeout: INSTALL_MILLIS }).status === 0;
   }
