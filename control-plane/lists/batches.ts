@@ -11,12 +11,12 @@ import { type Listed, type ListWarning, leftOut, siteOf } from "./scopes.ts";
  * user sees progress.
  */
 const BATCH_SCOPES = 2_500;
-/** The most characters in a batch's scopes. It leaves room for the rest of a 1 MiB body. */
+/** The maximum total length of a batch's scopes. It leaves room for the rest of a 1 MiB body. */
 const BATCH_CHARACTERS = 1_000 * KiB;
 
 /**
- * If the API refuses this many different sites in a table's secondary columns, those are assumed to hold arbitrary
- * links, not a few image hosts.
+ * If the API refuses URLs of this many sites from a table's secondary columns, all URLs of other sites in those columns
+ * may be dropped at once.
  */
 const FOREIGN_SITES = 5;
 
@@ -55,7 +55,7 @@ export function fieldsOf(scopes: readonly Listed[]): ScopeFields {
   return fields;
 }
 
-/** The scope of a batch to which a problem of the API points, as in `/urls/3`. */
+/** The batch's scope at the JSON pointer from an API error, such as `/urls/3`. */
 export function scopeAt(batch: readonly Listed[], pointer: string): Listed | undefined {
   const [, field, index] = pointer.split("/");
   return batch.filter(({ kind }) => SCOPE_FIELDS[kind] === field)[Number(index)];

@@ -110,7 +110,8 @@ export class TableScopes {
       const isOwn = this.#own.has(cell.column);
       const items = this.#itemsOf(cell);
       if (items === undefined && isOwn && seemsItem(cell.text)) return refusal(this.#positionOf(cell), NO_URL);
-      // A tag, host or prefix may be a page's title, unless it stands in a main column in place of the row's URL.
+      // A cell such as `tag:news` may be a page's title, unless it is in a main URL column and takes the place of the
+      // row's URL.
       const isDoubtful = items?.some(isScope) === true && !(isOwn && (!hasUrls || hasUrl(cell.text)));
       if (items === undefined || (isDoubtful && !items.every(isPlain))) {
         this.#passOver(cell);
@@ -120,7 +121,8 @@ export class TableScopes {
       if (isDoubtful) this.#doubtful.push({ cell, items });
       const refused = isDoubtful ? undefined : this.#take(cell, items, beside);
       if (refused !== undefined) return refused;
-      // Later paths in the row may belong to this cell's site, unless the cell is a foreign URL such as a referrer.
+      // Bare paths later in the row may belong to this cell's site, unless the cell is another site's URL, such as a
+      // referrer.
       const site = siteOf(cell.text.trim());
       if (this.#hosts.has(hostOf(cell.text)) || site === cell.text.trim()) beside ??= site;
     }
@@ -189,10 +191,12 @@ export class TableScopes {
   }
 }
 
-/** The host in a cell's URL; undefined for a path. */
 const hostOf = (cell: string): string | undefined => /\/\/([^/?#:\s]+)/.exec(cell)?.[1]?.toLowerCase();
 
-/** Whether a text has a URL in it, or is the path of a file without its first slash. */
+/**
+ * Whether a text looks meant for purging: it contains a URL, has a label such as `tag:`, or is a file's path without
+ * its first slash.
+ */
 const seemsItem = (text: string): boolean =>
   hasUrl(text) || /https?:\/\//i.test(text) || /^\s*[\w.-]+\/\S*\.[a-z]\w{1,3}\s*$/i.test(text) || hasScope(text);
 

@@ -4,11 +4,11 @@
 
 import { parseJson } from "../../config/runtime/parse-json.ts";
 
-/** The most levels of nested quotes that are removed, as for code in a spreadsheet's cell. */
+/** The maximum levels of nested quotes that are removed, as for code in a spreadsheet's cell. */
 const NESTED_QUOTES = 4;
 /**
- * The most characters, and below, inner quotes, that the search for a closing quote passes. Otherwise a line of quotes
- * takes quadratic time.
+ * How far the search for a closing quote looks. Without this limit and `INNER_QUOTES`, a line of quotes takes quadratic
+ * time.
  */
 const QUOTED_ITEM_CHARACTERS = 32_768;
 const INNER_QUOTES = 64;
@@ -42,12 +42,12 @@ const BULLETS = /^(?:(?:[-*+•◦>]|\[?\d[\d.:-]*[)\]]?|\[[ x]\]|[ACDMRT]\d*)\s
 /** How a URL or a path begins. */
 export const BEGINNING = /^(?:https?:\/\/|\/)/i;
 const KIND = /(url|prefix|tag|host):\s*/iy;
-/** Separators, brackets of a list in code, and characters that take no space. */
+/** Matches the gap between items: white space, separators, brackets and zero-width characters. */
 const BETWEEN = /[\s,;|[\](){}\p{Cf}]*/uy;
 /** Where a URL ends at the latest: at a tab, a comment, or a separator before the next item. */
 const END =
   /\t|\s#(?:\s|$)|[\s,;|](?=[\p{Cf}([]{0,4}(?:["'`“‘„«<]|\*\*|https?:\/\/|\/(?! +[^\s/])|(?:url|prefix|tag|host):))/giu;
-/** Where tags and hosts end. They have no separators in them, so several may follow one `tag:`. */
+/** Matches the end of a run of tags or hosts, as in `tag: a, b`: a comment, a URL or another label. */
 const END_OF_NAMES = /\t(?=\/)|\s#(?:\s|$)|[\s,;|](?=["']?(?:https?:\/\/|(?:url|prefix|tag|host):))/gi;
 
 /** Splits a line into items and plain text. `usual`: the kind of items without a label such as `tag:`. */
@@ -100,7 +100,8 @@ function partsIn(text: string, usual: ItemKind, depth: number): LinePart[] {
       wordEnd = next(/\s/g, text, start);
       ends.push(wordEnd);
     }
-    // A query may contain a list of URLs, so this URL may also extend over the next item.
+    // A query string may contain a list of URLs, so this URL joined with the next item is a possible interpretation
+    // too.
     if (url.includes("?")) ends.push(Math.min(wordEnd, next(END, text, end + 1)));
     // Quoted words after a URL may belong to its query or file name.
     const hasWords = parts.length === 0 && /^ [([]?["'`“‘„«](?!https?:|\/)/i.test(text.slice(end, end + 9));
@@ -156,7 +157,7 @@ export function isUnclear({ kind, text }: Pick<LinePart, "kind" | "text">): bool
   const isKind = (word: string): boolean => /^-*prefix(?:es)?$/i.test(word);
   if (kind === "text") return wordsOf(text).some((word) => seemsUrl(word) || isKind(word));
   if (kind === "tag" || kind === "host" || !/[\s,;|]/.test(text)) return false;
-  // A host name inside the URL's own path or query is no mistyped URL.
+  // Captures the URL's host. If a later word begins with it, that word is taken for a URL without its scheme.
   const host = /^https?:\/\/([^/]+\/)/i.exec(text)?.[1];
   const isMistyped = (word: string): boolean => /^\w*:\/\/|^www\./i.test(word) && !BEGINNING.test(word);
   const [, ...words] = wordsOf(text.replace(/\?\S*/, ""));
@@ -191,11 +192,12 @@ function quotedAt(
 /** A string from code with its escapes decoded; undefined if they are not JSON's. */
 function withoutEscapes(text: string): string | undefined {
   if (!text.includes("\\")) return text;
-  // Other languages' escapes, and Windows' paths, would name a URL that does not exist.
+  // Other languages' escapes and Windows paths fail to parse. Taken literally, they would name a URL that does not
+  // exist.
   return parseJson(`"${text}"`) as string | undefined;
 }
 
-/** `[text](url)` of Markdown. Its text is dropped, unless that is a URL too. */
+/** Replaces each Markdown link `[text](url)` by its URL. The text is kept only if it is a URL too. */
 const withoutLinks = (line: string): string =>
   line.replace(/\[(?:(https?:\/\/[^\s[\]]+)|[^[\]]*)\]\(((?:https?:\/)?\/(?:[^\s()]|\([^\s()]*\))*)\)/gi, "$2\t$1\t");
 

@@ -9,7 +9,7 @@ import type { ItemKind } from "./items.ts";
 import { type ListOptions, type ListPosition, type ListRefusal, ListScopes, type ReadList, refusal } from "./scopes.ts";
 import { itemsOfValue, urlsInText } from "./values.ts";
 
-/** The lists in the body of a purge: the API's, and Cloudflare's and Fastly's. */
+/** The kind of scope that each array in a purge request lists, for Meridian's, Cloudflare's and Fastly's APIs. */
 const MEMBERS: ReadonlyMap<string, ItemKind> = new Map([
   ["urls", "url"],
   ["files", "url"],
@@ -31,7 +31,8 @@ export function readJsonList(pasted: string, options: ListOptions): ReadList | u
   if (!/^\s*[[{]/.test(text)) return undefined;
   const error = jsonError(text);
   if (error === undefined) return new JsonList(text, options).read(JSON.parse(text));
-  // Arrays and sets in other languages, and links, begin with a bracket too.
+  // Invalid JSON is reported only if it begins like an object. Other text with a bracket may be a link, or an array in
+  // another language.
   if (!/^\s*(?:\[\s*)?\{\s*["']?[\w-]+["']?\s*:(?!\/\/)/.test(text)) return undefined;
   const lines = text.split("\n");
   const filled = lines.filter((line) => line.trim() !== "");
@@ -49,7 +50,7 @@ export function readJsonList(pasted: string, options: ListOptions): ReadList | u
 class JsonList {
   readonly #usual: ItemKind;
   readonly #scopes: ListScopes;
-  /** The first line of each string. `JSON.parse` keeps no positions. */
+  /** The number of the line on which each string first occurs. `JSON.parse` keeps no positions. */
   readonly #lines = new Map<string, number>();
 
   constructor(text: string, options: ListOptions) {
@@ -82,7 +83,7 @@ class JsonList {
       return this.#array([object], this.#usual);
     }
     for (const [name, value] of members) {
-      // An export may wrap its one array in an object.
+      // An object's only array is read as the list whatever its name, unless the name suggests prefixes, tags or hosts.
       const isWrapped = lists.length === 1 && lists[0]?.[0] === name && !/pref|tag|host|key/i.test(name);
       const kind = MEMBERS.get(name) ?? (isWrapped ? this.#usual : undefined);
       const hasLists = isJsonObject(value) && Object.keys(value).some((inner) => MEMBERS.has(inner));
@@ -152,7 +153,7 @@ function* stringsOf(value: unknown, path = "", depth = 0): Iterable<readonly [pa
   if (typeof value === "string") yield [path, value];
   if (typeof value !== "object" || value === null || depth > NESTED_MEMBERS) return;
   for (const [name, member] of Object.entries(value)) {
-    // In Cloudflare's purge requests, `headers` only selects a variant of the URL.
+    // Skips `headers`, which in Cloudflare's purge requests only selects a variant of the URL.
     if (name === "headers") continue;
     const own = Array.isArray(value) ? path || `${Number(name) + 1}` : `${path && `${path}.`}${name}`;
     yield* stringsOf(member, own, depth + 1);

@@ -69,8 +69,8 @@ export class LineScopes {
 }
 
 /**
- * Classifies a scope beside a URL as meant, doubtful or mere text. `before`: the preceding part, if the scope follows
- * the URL.
+ * Decides whether text such as `tag:news` beside a URL is to be purged, may be a page title, or is plain text.
+ * `before`: the preceding part, if the scope follows the URL.
  */
 function useOf(scope: Item & LinePart, before: LinePart | undefined): "item" | "doubtful" | "text" {
   // The scope continues a title, as in `URL All about tag:news`.

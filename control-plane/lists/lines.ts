@@ -41,7 +41,7 @@ export function readLines(text: string, options: ListOptions, readTable: TableRe
   if (json !== undefined) return json;
   const { usual = "url" } = options;
   const lines = new LineScopes(options);
-  /** The distinct lines with items. */
+  /** The position of each distinct line that was read, by its text. */
   const read = new Map<string, ListPosition>();
   let tried: { readonly table: ReadList | undefined } | undefined;
   const asTable = (): ReadList | undefined => {
@@ -96,7 +96,7 @@ function withUrlsOf(table: ReadList, lines: ReadList): ReadList {
 function isReadable(parts: readonly LinePart[]): boolean {
   const hasText = parts.some(({ kind }) => kind === "text");
   const isUnclearText = ({ text }: LinePart, index: number): boolean =>
-    // The start of a multi-line cell, or a mistyped label such as `tga:`.
+    // Text is ambiguous if it starts a multi-line cell, or is a mistyped label such as `tga:`.
     (text.startsWith('"') && !/^".*\\.*"$/.test(text)) ||
     (/^[a-z]+:$/i.test(text.trim()) && /^ +$/.test(parts[index + 1]?.gap ?? ""));
   return (
@@ -110,7 +110,8 @@ function seemsRow(parts: readonly LinePart[], line: string): boolean {
   return parts.slice(1).some((part, index) => {
     const before = parts[index] as LinePart;
     if (isScope(part) === isScope(before)) return SEPARATOR.test(part.gap) && before.kind === "text";
-    // An apparent scope may just be the end of a title, or of a query that contains a space.
+    // After a URL with a query, a part such as `tag:x` may be the rest of that query, so its text is searched for
+    // separators too.
     const following = before.text.includes("?") ? part.text + (parts[index + 2]?.gap ?? "") : "";
     return (
       SEPARATOR.test((before.kind === "text" ? before.gap : "") + part.gap + following) ||

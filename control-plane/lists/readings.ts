@@ -7,7 +7,9 @@ import type { Item } from "./items.ts";
 /** An item's possible interpretations, the likeliest first. */
 export type Readings = readonly [string, ...string[]];
 
-/** Characters without width that never belong to a name. Joiners do, in Persian and in emoji. */
+/**
+ * Matches zero-width characters that were pasted by accident. Joiners are excluded, since Persian and emoji need them.
+ */
 const ACCIDENTAL = /[^\P{Cf}\u200c\u200d]/gu;
 const INVISIBLE = /\p{Cf}/gu;
 /** Matches a URL without ambiguous characters, as most are. */
@@ -17,7 +19,7 @@ const ORDINARY = /^[\w\-.~%/:?=+@]*[\w/=]$/;
 export function urlReadings({ kind, text, rivals = [], isDelimited = false }: Item): Readings {
   const others = kind === "url" ? [...rivals, ...joinedUrls(text)] : rivals;
   if (others.length === 0 && ORDINARY.test(text)) return [text];
-  // A delimited prefix is never cut: a shorter one would purge more.
+  // A prefix from a cell, argument or JSON string is never cut at a separator: a shorter one would purge more.
   const separators = !isDelimited ? [/\s/, /,/, /;/, /\|/] : kind === "url" ? [/\s/] : [];
   const likeliest = isDelimited ? text : withoutNote(text);
   return distinct([likeliest, text, ...others].flatMap((one) => beginningsOf(one, separators)).flatMap(spellings));
@@ -54,7 +56,7 @@ function beginningsOf(text: string, separators: readonly RegExp[]): string[] {
 export function nameReadings(text: string): Readings[] {
   const names = text.replace(INVISIBLE, "").split(/[\s,]+/);
   return names.flatMap((name): Readings[] => {
-    // The brackets of an IPv6 address are its own.
+    // An IPv6 address keeps its brackets.
     if (/^\[[\da-f]*:[\da-f:.]+\]$/i.test(name)) return [[name]];
     const parts = name.split(/[;|]/).map((part) => part.replace(/^["'`“‘„«[]+|["'`”’“»\]]+$/g, ""));
     const bare = parts.filter((part) => part !== "");
@@ -66,9 +68,9 @@ export function nameReadings(text: string): Readings[] {
 function spellings(text: string): string[] {
   const visible = [text.replace(ACCIDENTAL, ""), text.replace(INVISIBLE, ""), text];
   const unescaped = [...new Set(visible)].flatMap((one) => [one.replaceAll("&amp;", "&"), one]);
-  // macOS writes accents in file names as characters of their own.
+  // Adds the composed form (NFC), since macOS writes accents in file names as separate characters.
   const letters = [...new Set(unescaped)].flatMap((one) => [decodedAgain(one) ?? one, one, one.normalize("NFC")]);
-  // Clients never send a fragment, but a file's name may have a `#`.
+  // A `#` may begin a fragment, which is dropped, or be part of a file's name, and is then escaped.
   const sent = [...new Set(letters)].flatMap((one) => [one.split("#", 1)[0] as string, one.replaceAll("#", "%23")]);
   return [...new Set(sent.map((one) => one.replace(/\s/g, encodeURIComponent)))];
 }

@@ -13,7 +13,10 @@ interface Dialect {
 }
 
 const DIALECTS = ["\t", ";", ",", "|"].map((delimiter): Dialect => ({ delimiter, quoteChar: '"' }));
-/** Tab-separated values as databases and shell tools write them, in which a quote is text. No list has a zero byte. */
+/**
+ * Tab-separated values without quoting, as databases and shell tools write them. The quote character is a zero byte,
+ * which no list contains.
+ */
 const UNQUOTED_TABS: Dialect = { delimiter: "\t", quoteChar: "\0" };
 
 const BROKEN_QUOTES = 'a quoted cell does not end; within quotes, write " twice';
@@ -97,7 +100,7 @@ function layoutOf(text: string, dialect: Dialect): TableLayout | undefined {
       widthOf(top) > 1 && body.every(({ cells }) => cells.length >= top.cells.length - 1 && cells.length > 1);
     return isTable ? { dialect, first: top, hasHeading: false, sample: body } : undefined;
   }
-  // A first row with a mistyped URL must not pass for a heading.
+  // Checks the heading of the main URL column, so that a first row with a mistyped URL does not pass for a heading.
   const [own = 0] = ownColumns(heading.cells, body.map(cellsOf));
   const name = heading.cells[own] ?? "";
   const isHeading = widthOf(heading) > 1 ? !/\w[./]\w/.test(name) : heading.cells.length > 1 && namesUrls(name);
@@ -118,12 +121,12 @@ const isScope = (cell: string): boolean => hasUrl(cell) || NAMED_SCOPE.test(cell
 /** Visits the rows that have something in them. A quoted cell may have several lines. */
 function visitRows(text: string, dialect: Dialect, visit: (row: TableRow) => "more" | "enough"): void {
   let [at, line] = [0, 1];
-  // The library would remove a byte order mark, and then count offsets without it.
+  // Removes a byte order mark here, because papaparse would remove it and then report shifted offsets.
   const source = text.replace(/^\uFEFF+/, "");
   papa.parse(source, {
     ...dialect,
     newline: "\n",
-    // Fast mode splits the whole text first, even for a few rows.
+    // Fast mode is off, because it would split the whole text even to read a few rows.
     fastMode: false,
     step({ data: cells, errors, meta: { cursor } }, parser) {
       const whole = source.slice(at, cursor);

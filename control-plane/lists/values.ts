@@ -26,7 +26,7 @@ export function urlsInText(text: string): Item[] | undefined {
 function itemsOfOne(value: string, usual: ItemKind): Item[] | undefined {
   const isUrl = (usual === "url" || usual === "prefix") && BEGINNING.test(value) && !/\t|\s#(?:\s|$)/.test(value);
   if (isUrl) return urlsOfValue(value, usual);
-  // The value may have a label, quotes, a bullet or a comment.
+  // A value that is not a bare URL is parsed like a line: it may have a label, quotes, a bullet or a comment.
   const parts = partsOf(value, usual);
   const items = parts.filter((part) => part.kind !== "text");
   const isMixed = items.some(isScope) && parts.some((part) => part.kind === "text" || part.label === undefined);
@@ -42,7 +42,7 @@ function urlsOfValue(value: string, kind: ItemKind): Item[] | undefined {
   if (/\s(?:prefix|tag|host):/.test(path) || isUnclear({ kind, text: path })) return undefined;
   const [first = "", ...rest] = value.split(NEXT_ITEM);
   const isPath = first.startsWith("/");
-  // A query may have URLs in it.
+  // A query string may contain URLs, so after a `?` only white space separates two.
   const isSeveral = first.includes("?")
     ? /\shttps?:\/\//i.test(value)
     : rest.length > 0 && rest.every((next) => next.startsWith("/") === isPath);
