@@ -4,10 +4,13 @@
 
 import type { HubId } from "./vector.ts";
 
-/** The most changes that an edge's lease lists. An older copy must be revalidated with its shard. */
+/**
+ * The maximum number of recent changes that an edge gets with its lease. A copy from before those must be revalidated
+ * with its shard.
+ */
 export const LISTED_CHANGES = 256;
 
-/** How many changes a hub has numbered. A hub with a new log begins again, under another name. */
+/** How many changes a hub has numbered. A hub with a new log restarts the count, under a new id. */
 export interface ChangeCount {
   readonly hub: HubId;
   readonly count: number;

@@ -24,7 +24,7 @@ export class DotIndex {
     return this.#size;
   }
 
-  /** Lists the dots of `now` that are beyond `before`, under `key`. */
+  /** Indexes the scope `key` under each dot in the vector `now` that `before` lacks. */
   add(key: string, before: Vector, now: Vector): void {
     if (before === now) return;
     for (const hub in now) {
@@ -62,7 +62,6 @@ export class DotIndex {
   }
 }
 
-/** The index of the first dot beyond `counter`. */
 function firstBeyond(dots: readonly Listed[], counter: number): number {
   let low = 0;
   let high = dots.length;

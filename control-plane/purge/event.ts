@@ -23,7 +23,6 @@ export type Scope =
 export type Severity = "soft" | "hard";
 
 interface Logged {
-  /** Version of this format. */
   readonly v: 1;
   readonly dot: Dot;
   /** When the accepting hub logged the event, by its own clock. Purges are never ordered by this time. */
@@ -93,7 +92,7 @@ export interface ShardsEvent extends Logged, Requested {
 
 export interface TokenRights {
   readonly scopes: readonly string[];
-  /** A token with hosts, prefixes or tags may purge nothing else. */
+  /** The hosts that the token may purge. A token with hosts, prefixes or tags may purge nothing else. */
   readonly hosts?: readonly string[];
   readonly prefixes?: readonly string[];
   readonly tags?: readonly string[];

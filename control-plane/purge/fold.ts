@@ -23,7 +23,8 @@ export type FoldedInto = "host" | "subdomains" | "tags" | "everything";
 export const foldedInto = (host: string): FoldedInto => (host.startsWith("*.") ? "subdomains" : "host");
 
 /**
- * The fraction of all scopes that a host must cover to replace them. Each is tried in turn until some host qualifies.
+ * The minimum fractions of all purged scopes that a host must cover to replace them, tried in turn until some host
+ * qualifies.
  */
 const SHARES = [1 / 64, 1 / 1024, 0];
 
@@ -71,8 +72,8 @@ export function planFolds(scopes: readonly Scope[], wanted: number): readonly Fo
 }
 
 /**
- * Folds the older halves of the largest groups. Groups much smaller than the largest are left alone: they did not fill
- * the set.
+ * Plans folds for the hosts with the most purged scopes, replacing the older half of each one's scopes. Hosts with far
+ * fewer are left alone: they did not fill the purge set.
  */
 function largest(groups: readonly Group[], present: ReadonlySet<string>, wanted: number): readonly Fold[] {
   const folds: Fold[] = [];

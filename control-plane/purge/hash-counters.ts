@@ -27,7 +27,6 @@ export class HashCounters {
     return new HashCounters(Uint32Array.from(hashes.flatMap((hash) => [hash, counters.get(hash) as number])));
   }
 
-  /** Reverses `encode`. */
   static decode(text: string): HashCounters {
     const binary = atob(text);
     const bytes = new Uint8Array(binary.length);
@@ -59,7 +58,7 @@ export class HashCounters {
     return this.#hashAt(low) === hash ? this.#counterAt(low) : 0;
   }
 
-  /** The hashes of both, each with the greater counter. */
+  /** Merges two maps. A hash in both gets the greater counter. */
   join(other: HashCounters): HashCounters {
     if (this.size === 0) return other;
     const pairs = new Uint32Array(2 * (this.size + other.size));

@@ -16,5 +16,4 @@ export function newestFirst(one: LogPosition, other: LogPosition): number {
   return other.dot.counter - one.dot.counter;
 }
 
-/** Whether `one` comes after `other`. */
 export const isLater = (one: LogPosition, other: LogPosition): boolean => newestFirst(one, other) < 0;

@@ -9,8 +9,8 @@ import type { Scope } from "./event.ts";
 import { absoluteUrls } from "./scope.ts";
 
 /**
- * The most path segments or host labels that purges distinguish. A longer prefix or `*.` host is cut, and so covers
- * more.
+ * The maximum number of path segments or host labels that purges distinguish. A longer prefix or `*.` host is cut, and
+ * so covers more.
  */
 export const SCOPE_DEPTH = 32;
 
@@ -18,9 +18,9 @@ export const SCOPE_DEPTH = 32;
 export interface PurgeTarget {
   /** The absolute URL after the cache key's rules, normalized by `purgeSpelling`. */
   readonly url: string;
-  /** In lower case. */
+  /** The response's tags, in lower case. */
   readonly tags: readonly string[];
-  /** `https://h/`, `https://h/a`, `https://h/a/` and so on. */
+  /** The URL's prefixes: `https://h/`, `https://h/a`, `https://h/a/` and so on. */
   readonly prefixes: readonly string[];
   /** The host without port, then wildcards for its parents: `a.b.com`, `*.b.com`, `*.com`. */
   readonly hosts: readonly string[];
@@ -44,7 +44,7 @@ export function purgeTarget(url: string, tags: readonly string[]): PurgeTarget {
 
 /**
  * A scope's probes: the look-up keys that are compared with a `PurgeTarget`. A URL's are the result of `canonicalUrls`.
- * A prefix without scheme has one for each scheme, and everything has the empty string.
+ * A prefix without scheme has one for each scheme, and a purge of everything has the empty string.
  */
 export function probesOf(scope: Scope, canonicalUrls: (url: string) => readonly string[]): readonly string[] {
   switch (scope.kind) {

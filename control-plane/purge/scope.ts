@@ -62,8 +62,8 @@ export function whyPattern(url: string): string | undefined {
 }
 
 /**
- * A URL or `//host/path` without query, whose path ends a segment: `https://h/a` covers `/a`, `/a/b` and `/a?x`, not
- * `/ab`.
+ * Parses a prefix: a URL or `//host/path` without a query. It matches whole segments: `https://h/a` covers `/a`, `/a/b`
+ * and `/a?x`, not `/ab`.
  */
 export function parsePrefixScope(text: string): ParsedScope {
   if (text.includes("?")) return invalid("a prefix has no query: it covers every query of its paths");
@@ -133,6 +133,6 @@ function parseUrl(text: string): ParsedUrl {
   if (secure.kind === "invalid") return secure;
   if (plain.kind === "invalid") return plain;
   const [one, other] = [secure.url.slice("https:".length), plain.url.slice("http:".length)];
-  // If the two differ, one scheme dropped the port as its default. The longer form keeps it.
+  // The HTTP and HTTPS forms differ only if one dropped the port as its default. The longer form keeps the port.
   return { kind: "url", url: one.length > other.length ? one : other };
 }

@@ -50,7 +50,7 @@ export class SettleWindows {
    */
   settles(target: PurgeTarget, fetchedAt: EpochMillis, version: Version): { readonly until: EpochMillis } | undefined {
     if (this.#count === 0) return undefined;
-    // Earlier fetches may still be in flight, but not for longer than a request waits for response headers.
+    // Forgets all windows once the last one ended so long ago that no fetch from its time can still be in flight.
     if (fetchedAt > this.#latest + LIMITS.requestBudgetMillis) this.#clear();
     let until: EpochMillis | undefined;
     for (const key of keysOf(target)) {
@@ -128,7 +128,7 @@ export class SettleWindows {
   }
 }
 
-/** Whether `one` excludes every response that `other` excludes. */
+/** Whether the window `one` keeps every response out of the cache that `other` does. */
 const covers = (one: Window, other: Window): boolean =>
   one.until >= other.until && (one.minVersion === undefined || one.minVersion === other.minVersion);
 

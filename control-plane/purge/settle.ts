@@ -38,7 +38,7 @@ export function settlesOf(event: PurgeEvent): Settles | undefined {
   return { [dot.hub]: [minVersion === undefined ? settle : { ...settle, minVersion }] };
 }
 
-/** Joins two sets; returns `a` itself if `b` adds nothing. */
+/** Merges two sets of settle times; returns `a` itself if `b` adds nothing. */
 export function joinSettles(a: Settles | undefined, b: Settles | undefined): Settles | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   let joined = a;
@@ -78,7 +78,7 @@ function pruned(ours: readonly Settle[], theirs: readonly Settle[]): readonly Se
   const newestAt = Math.max(...all.map(({ at }) => at));
   const open = all.filter((settle) => endOf(settle) > newestAt).sort(byEnd);
   const covering = open.findIndex(({ minVersion }) => minVersion === undefined);
-  // If there are too many conditions, those that end first are dropped.
+  // Keeps the settle times that end last: down to the first without `minVersion`, and at most `settlesPerScope`.
   return open.slice(0, covering < 0 ? open.length : covering + 1).slice(0, PURGE_LIMITS.settlesPerScope);
 }
 
@@ -92,7 +92,6 @@ function longest(settles: readonly Settle[]): readonly Settle[] {
   return [...byCounter.values()];
 }
 
-/** The latest end first. */
 const byEnd = (one: Settle, other: Settle): number => endOf(other) - endOf(one) || other.counter - one.counter;
 
 /** Whether a response of this version may be stored during a settle time. */
@@ -104,5 +103,5 @@ export function isNewEnough(minVersion: MinVersion | undefined, { etag, lastModi
   return min === undefined || (lastModified !== undefined && lastModified >= min);
 }
 
-/** A tag without its weakness marker: this cache weakens tags when it encodes a response. */
+/** An entity tag for weak comparison: without `W/` and the mark that Meridian may add when it encodes a response. */
 const opaque = (etag: string): string => unmarked(etag).replace(/^W\//i, "");

@@ -34,7 +34,7 @@ export function dotsFor(target: Pick<PurgeTarget, "isImmutable">, purges: Purges
   return target.isImmutable ? (purges.ofImmutable ?? purges) : purges;
 }
 
-/** Joins the purges of two records. A member that gains nothing is the same object as in `known`. */
+/** Merges the purges of two records. Unchanged vectors keep their identity, so callers can detect news with `===`. */
 export function joinPurges(known: Purges | undefined, added: Purges): Purges {
   const before: Purges = known ?? NO_DOTS;
   const all = joinDots(before, added);

@@ -4,10 +4,13 @@
 
 /** A stem ends with a separator, or before the number in `p7-en` or `shop:p7`. */
 const STEM_END = /[^a-z0-9]+|^[a-z]+(?=[0-9])|[a-z](?=[0-9]+$)/g;
-/** The most stems of one tag. This and `STEM_CHARACTERS` bound the look-ups for a tag. */
+/** The maximum number of stems of one tag. This and `STEM_CHARACTERS` bound the look-ups for a tag. */
 const STEMS_PER_TAG = 8;
 const STEM_CHARACTERS = 128;
-/** The share of all tags that a stem must cover. Each fold rebuilds the set, so it must free enough room. */
+/**
+ * The minimum fraction of purged tags that must share a stem to be folded into it. Each fold rebuilds the purge set, so
+ * it must free enough room.
+ */
 const MIN_SHARE = 1 / 16;
 
 /** The stems of a tag in lower case, the shortest first: `shop:` and `shop:product-` for `shop:product-7`. */

@@ -9,13 +9,13 @@ import { purgeTarget } from "./purge-target.ts";
 import { EVERYTHING, scopeKey } from "./scope.ts";
 
 /**
- * The most scopes in a list of changes that wait to become a purge. A longer list is widened, as is one beyond
- * `OWED_BYTES`.
+ * The maximum number of scopes in a list of changes that wait to become a purge. A longer list is widened, as is one
+ * beyond `OWED_BYTES`.
  */
 export const OWED_SCOPES = 1_000;
 export const OWED_BYTES = 65_536;
 
-/** The most scopes and bytes in a list; smaller in tests. */
+/** The maximum size of a list of scopes; smaller in tests. */
 export interface ScopeLimit {
   readonly scopes: number;
   readonly bytes: number;
