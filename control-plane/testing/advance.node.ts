@@ -1,11 +1,11 @@
 // Lets time pass for a whole run for tests, without waiting: every region's clock jumps ahead, and runs on from there.
 // - Everything in the CDN follows: lifetimes and `Age`, purges' waits and settle times, breakers, rate limits, and the
 //   expiry of tokens, JWTs and signed URLs. A region that is down gets the time when it starts. A `clock:` fault adds
-//   to it.
+//   its own offset.
 // - The clocks of the test and of its origins stay. A new response is fresh for its whole `max-age`, or from its `Date`
 //   to its `Expires`. But a JWT or signed URL that the test makes afterwards needs an expiry beyond the advance.
-// - It first waits for the fills under way, for ten seconds at most. A fill that lasts longer seems to have taken the
-//   whole advance, and may time out. A frozen region is waited for until it continues.
+// - An advance first waits for the fills under way, for ten seconds at most. A fill that lasts longer seems to have
+//   taken the whole advance, and may time out. A frozen region is waited for until it continues.
 // - From the first advance on, the regions accept each other's signatures at any age
 //   (edge/local/advanced-clock.worker.ts).
 
@@ -16,7 +16,7 @@ import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { ADVANCE_PATH, ADVANCED_BINDING } from "../../config/runtime/testing/test-run.ts";
 import type { Cluster } from "../local/cluster.node.ts";
 
-/** How long an advance waits for a moment at which nothing is under way. */
+/** How long an advance of the clocks waits for fills in progress to end. */
 const QUIET_MILLIS = 10_000;
 const RETRY_MILLIS = 10;
 /**

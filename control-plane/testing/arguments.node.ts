@@ -92,7 +92,10 @@ const isJson = (value: unknown): boolean =>
     ? Object.values(value).every(isJson)
     : ["String", "Boolean", "Null", "Undefined"].includes(tagOf(value)) || Number.isFinite(value);
 
-/** Throws a `TypeError` unless `env` is absent or has only JSON values. It shows no value, which may be a secret. */
+/**
+ * Throws a `TypeError` unless `env` is absent or has only JSON values. The error quotes no value, which may be a
+ * secret.
+ */
 export function checkEnv(env: unknown = {}): void {
   if (!isOptions(env)) throw new TypeError('startCdn takes an object such as { API_KEY: "secret" } in env.');
   const wrong = Object.keys(env).find((name) => !isJson(env[name]));

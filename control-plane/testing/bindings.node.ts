@@ -61,7 +61,10 @@ function methodsOf(object: object | null): string[] {
   return [...own, ...methodsOf(Object.getPrototypeOf(object))];
 }
 
-/** The members of a test's `env` that have methods. A function stands for an object with `fetch`. */
+/**
+ * The stubs in a test's `env`: objects with methods, which replace bindings. A function stands for an object with
+ * `fetch`.
+ */
 export class TestStubs {
   readonly #stubs = new Map<string, Methods>();
   /** The members of `env` that are not stubs, or all of `env` if it is not an object. */

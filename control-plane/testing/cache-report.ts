@@ -12,7 +12,7 @@ export interface CacheReport {
   readonly outcome: "hit" | "stale" | "revalidated" | "miss" | "bypass" | "none";
   /** Where the response came from. Whether the edge or the shard has a hit depends on timing. */
   readonly tier: "edge" | "shard" | "shield" | "origin" | undefined;
-  /** Why it was no hit, such as `new` or `private` (docs/reference/errors.md). */
+  /** Why the response was not a hit, such as `new` or `private` (docs/reference/errors.md). */
   readonly reason: string | undefined;
   /** For how long the cached response is still fresh. */
   readonly ttlSeconds: number | undefined;
@@ -26,7 +26,6 @@ export interface CacheReport {
   readonly whyPrimary?: string;
 }
 
-/** The part of `Headers` that this file needs. */
 interface Readable {
   get(name: string): string | null;
 }
@@ -37,7 +36,7 @@ export function cacheReportOf(headers: Readable): CacheReport {
     const tier = (["edge", "shard", "shield"] as const).find((known) => `${name}` === `meridian-${known}`);
     return tier === undefined ? [] : [{ tier, parameters }];
   });
-  // The member nearest to the origin comes first, and is where the request has ended.
+  // In `Cache-Status`, the first member is the last tier that the request reached.
   const [last] = members;
   if (last === undefined) return { outcome: "none", tier: undefined, reason: undefined, ttlSeconds: undefined, region };
   const { tier, parameters } = last;

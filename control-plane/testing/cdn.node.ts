@@ -36,7 +36,10 @@ export type { CacheReport, CdnOptions, Control, OriginRequest, TestPurge };
 const BEFORE_REQUEST_MILLIS = 2_000;
 /** How long `cached` and `originRequests` wait for fills in progress, before they throw. */
 const SETTLED_MILLIS = 30_000;
-/** Requests after which a cacheable page is a hit: a scout, a fill, three comparisons of a cookie, and the hit. */
+/**
+ * The maximum number of requests that a cacheable page needs for a hit: a scout, a fill, three comparisons of a cookie,
+ * and the hit.
+ */
 const REQUESTS_UNTIL_HIT = 6;
 
 export interface VisitorOptions {
@@ -68,13 +71,13 @@ export interface Visitor {
 
 /** A fault that lasts until it is ended. */
 export interface Outage extends AsyncDisposable {
-  /** Resolves once all works again. Further calls do nothing more, and neither does one after the CDN has stopped. */
+  /** Ends the fault, and resolves once it is over. Does nothing if called again, or after the CDN has stopped. */
   end(): Promise<void>;
 }
 
 /** A point in a test, from `cdn.mark()`. */
 export interface Mark {
-  /** How many requests the origins had received by then. */
+  /** How many requests the origins had received at this mark. */
   readonly originRequests: number;
 }
 
@@ -84,9 +87,9 @@ export interface OriginRequestsOptions {
 }
 
 export interface ScheduledOptions {
-  /** The controller's `cron`, such as "0 3 * * *". */
+  /** The `cron` that your `scheduled` handler gets, such as "0 3 * * *". */
   readonly cron?: string | undefined;
-  /** By default the CDN's present time. */
+  /** The time that your `scheduled` handler gets; by default the CDN's present time. */
   readonly scheduledTime?: Date | number | undefined;
 }
 
@@ -97,7 +100,7 @@ type AnyBindings = Readonly<Record<string, any>>;
 export interface Cdn<Env = AnyBindings> extends Visitor, AsyncDisposable {
   /** The CDN's address, for a browser or another client. */
   readonly url: string;
-  /** The control API, as `MeridianClient` takes it. */
+  /** The control API's address and token, for `MeridianClient`. */
   readonly control: Control;
   /** The bindings of wrangler.toml, with the data that your code sees. They start empty. */
   readonly env: Env;
@@ -125,7 +128,7 @@ export interface Cdn<Env = AnyBindings> extends Visitor, AsyncDisposable {
    * need timeouts: a CDN for tests has none.
    */
   chaos(fault: string): Promise<Outage>;
-  /** Stops all its processes, and deletes its state. */
+  /** Stops all of the CDN's processes, and deletes its state. */
   stop(): Promise<void>;
 }
 
@@ -196,7 +199,7 @@ const asciiJson = (value: object): string =>
 /** A simulated visitor's options and cookies. */
 interface Person extends VisitorOptions {
   readonly jar: CookieJar;
-  /** How far the CDN had been advanced when the jar was last used. */
+  /** The total of all `cdn.advance` calls when this visitor's cookies were last used. */
   advancedMillis: number;
 }
 
@@ -328,7 +331,7 @@ class RunningCdn<Env> implements Cdn<Env> {
     }
   }
 
-  /** A visitor's cookies, without those that have expired in an advance. */
+  /** A visitor's cookies, without those that have expired through `cdn.advance`. */
   #jarOf(person: Person | undefined): CookieJar | undefined {
     if (person === undefined) return undefined;
     person.jar.age(millis(this.#advancedMillis - person.advancedMillis));

@@ -21,7 +21,7 @@ export class LauncherProcess {
   #calls = 0;
 
   private constructor(execPath: string, callStub: CallStub) {
-    // The test's own options, such as a loader or a debugger's port, are not for this process.
+    // The test's Node options, such as a loader or a debugger's port, are not passed on to the launcher.
     const env = { ...process.env, NODE_OPTIONS: process.env.NODE_OPTIONS?.match(OF_YARN)?.join(" ") };
     const main = moduleFile("control-plane/testing/main.node.ts");
     this.#child = fork(main, { execPath, execArgv: [], env, stdio: ["ignore", "ignore", "inherit", "ipc"] });

@@ -8,7 +8,7 @@ import type { Probe } from "../../edge/advice/probes.ts";
 import type { PurgeRequest, Receipt } from "../client/messages.ts";
 import type { StubMethods } from "../local/own-code/given-bindings.ts";
 
-/** The control API, as `MeridianClient` takes it. */
+/** The control API's address and token, for `MeridianClient`. */
 export interface Control {
   readonly api: string;
   readonly token: string;
@@ -46,9 +46,8 @@ export interface OriginRequest {
   /** The origin's name in the configuration. */
   readonly origin: string;
   readonly method: string;
-  /** Path and query. */
   readonly path: string;
-  /** By lower-case name. Repeated headers are joined. */
+  /** The request's headers by lower-case name. Repeated headers are joined. */
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -57,7 +56,7 @@ export interface RunAddresses extends Control {
 }
 
 export type Question =
-  /** Fixes the control API's address and token, before the start. */
+  /** Reserves the control API's address and token, before the start. */
   | { readonly kind: "reserve"; readonly options: RunOptions }
   | { readonly kind: "start"; readonly options: RunOptions; readonly stubs: StubMethods }
   | { readonly kind: "binding"; readonly chain: Chain }
@@ -94,7 +93,7 @@ export interface Call {
 
 export type Reply = { readonly id: number } & ({ readonly result: unknown } | { readonly error: string });
 
-/** The launcher's call of one of the test's stubs, and the test's reply. */
+/** The launcher's call of a stub, which is a binding that the test has replaced. */
 export interface StubCall {
   readonly call: number;
   readonly chain: Chain;

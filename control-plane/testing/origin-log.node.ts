@@ -8,7 +8,7 @@ import type { Cluster } from "../local/cluster.node.ts";
 import type { Tap } from "../local/link/link.node.ts";
 import type { OriginRequest } from "./messages.ts";
 
-/** The most requests that a run records: about 100 MB. */
+/** The maximum number of requests that a run records. They take about 100 MB. */
 const RECORDED_REQUESTS = 100_000;
 
 /** Begins to record. The returned function lists all requests so far, and throws if there were too many. */
@@ -30,7 +30,7 @@ export function recordOriginRequests({ cables }: Cluster): () => readonly Origin
 }
 
 function tapFor(record: (request: IncomingMessage) => void): Tap {
-  // A WebSocket's frames follow its handshake, and are no requests.
+  // Parsing stops after a WebSocket's handshake, because its frames are not requests.
   const parser = createServer({ maxHeaderSize: MiB, keepAliveTimeout: 0 }, (request, response) => {
     record(request);
     request.resume().once("end", () => response.end());

@@ -27,7 +27,9 @@ const DECODERS: ReadonlyMap<string, () => Transform> = new Map([
   ["deflate", createUnzip],
 ]);
 
-/** `door`: the front door's address. The request's URL gives the scheme, the host, the path and the query. */
+/**
+ * Sends a request to the front door at `door`. The request's URL gives the scheme, the host, the path and the query.
+ */
 export async function send(door: string, request: Request): Promise<Response> {
   const { method, signal } = request;
   const { origin, protocol, host, pathname, search } = new URL(request.url);
@@ -44,7 +46,7 @@ export async function send(door: string, request: Request): Promise<Response> {
     ...Object.fromEntries(request.headers),
   };
   const sent = sendHttp(door, { method, path: pathname + search, headers, signal, agent: false, maxHeaderSize: MiB });
-  // After the head, an error is that of the body's stream.
+  // Errors after the response's headers are reported by the body's stream instead.
   sent.on("error", () => undefined).end(body);
   const [incoming] = (await once(sent, "response")) as [IncomingMessage];
   const { statusCode: status = 0, headersDistinct } = incoming;
@@ -59,7 +61,7 @@ export async function send(door: string, request: Request): Promise<Response> {
 
 function bodyOf(incoming: IncomingMessage): ReadableStream<Uint8Array> {
   const decoder = incoming.statusCode === 206 ? undefined : DECODERS.get(incoming.headers["content-encoding"] ?? "");
-  // The decoder's stream gets the error, and its reader with it.
+  // The callback ignores errors, because the decoder's stream passes them to its reader.
   const decoded = decoder === undefined ? incoming : pipeline(incoming, decoder(), () => undefined);
   return Readable.toWeb(decoded) as ReadableStream<Uint8Array>;
 }

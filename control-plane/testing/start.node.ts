@@ -97,7 +97,7 @@ function isAddress(text: string): boolean {
   return url !== null && /^https?:$/.test(url.protocol) && url.href === `${url.origin}/`;
 }
 
-/** Moves the named origins to these addresses. Unlike one address for all, this keeps their backups. */
+/** Moves the named origins to these addresses. They keep their backups, which a single `origin` URL would remove. */
 function withAddresses(config: Config, addresses: Readonly<Record<string, string>>): Config {
   const moved = Object.entries(addresses).map(([name, address]) => {
     if (!Object.hasOwn(config.origins, name))

@@ -18,8 +18,8 @@ export interface TestPurge extends Omit<PurgeRequest, "dryRun" | Scopes> {
 }
 
 /**
- * The request for a CDN from which the test has requested `sites`, such as "https://www.example.com". A path is purged on
- * all of them. Throws a `TypeError` that names a value of the wrong type.
+ * Turns a test's purge into an API request. A path is purged on all `sites` that the test has requested, such as
+ * "https://www.example.com". Throws a `TypeError` that names a value of the wrong type.
  */
 export function requestOf(purge: TestPurge, sites: ReadonlySet<string>): Omit<PurgeRequest, "dryRun"> {
   if (typeof purge !== "object" || purge === null || Array.isArray(purge) || purge instanceof URL) {
