@@ -4,7 +4,7 @@
 import * as z from "zod";
 import type { Account, PlatformResult } from "./account/account.node.ts";
 
-/** Whether the name is enabled, or why Cloudflare did not say. */
+/** Whether a Worker's workers.dev name is enabled, or why Cloudflare did not say. */
 export type WorkersDevName =
   | { readonly kind: "on"; readonly host: string }
   | { readonly kind: "off" }
@@ -12,7 +12,6 @@ export type WorkersDevName =
 
 const workerShape = z.object({ subdomain: z.object({ enabled: z.boolean().nullish(), url: z.string().nullish() }) });
 
-/** Reads the name as wrangler's `subdomainDeploy` does. */
 export async function readWorkersDevName({ id, call }: Account, worker: string): Promise<WorkersDevName> {
   const result = await call(`/accounts/${id}/workers/workers/${worker}`, workerShape);
   if (result.kind === "failed") return result;
@@ -24,7 +23,7 @@ export async function readWorkersDevName({ id, call }: Account, worker: string):
   return account.kind === "failed" ? account : { kind: "on", host: `${worker}.${account.value.subdomain}.workers.dev` };
 }
 
-/** Turns the name off. It succeeds only if Cloudflare confirms that. */
+/** Turns a Worker's workers.dev name off. It succeeds only if Cloudflare confirms that. */
 export const closeWorkersDevName = ({ id, call }: Account, worker: string): Promise<PlatformResult<unknown>> =>
   call(`/accounts/${id}/workers/scripts/${worker}/subdomain`, z.object({ enabled: z.literal(false) }), "POST", {
     enabled: false,

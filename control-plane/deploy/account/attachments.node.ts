@@ -70,7 +70,7 @@ export async function accountHosts(
     for (const { id, pattern, script } of listIn(routes))
       attachments.push({ kind: "route", pattern, worker: script || undefined, resource: `${path}/${id}` });
   }
-  // Without its zone a route cannot be removed, but it must be reported.
+  // Also lists routes whose zone could not be read. They cannot be removed, but must be reported.
   for (const route of present) {
     if (!attachments.some(({ pattern }) => pattern === route.pattern))
       attachments.push({ ...route, worker: settings.name, resource: undefined });

@@ -36,7 +36,6 @@ export interface AccountHosts {
     readonly kind: PublicRoute["kind"];
     readonly where: "anywhere" | "other-zones";
     readonly detail: string;
-    /** Cloudflare's error codes. */
     readonly codes?: readonly number[];
   }[];
 }
@@ -58,8 +57,8 @@ export function describeRecord(host: string, { zones }: AccountHosts): string[] 
 }
 
 /**
- * The new custom domains of wrangler.toml that may replace a DNS record or another domain, because those could not be
- * read.
+ * The new custom domains of wrangler.toml that may replace a DNS record or another domain, because the account's
+ * records or domains could not be read.
  */
 export const uncheckedDomains = (
   { attachments, lookedUp, gaps }: AccountHosts,
@@ -93,11 +92,9 @@ export function conflictsIn(hosts: AccountHosts, settings: PlatformSettings): st
   });
 }
 
-/** The Worker's routes and domains. */
 export const attachedTo = ({ attachments }: AccountHosts, { name }: PlatformSettings): Attachment[] =>
   attachments.filter(({ worker }) => worker === name);
 
-/** The patterns of routes, for a message. */
 export const patternsOf = (routes: readonly PublicRoute[]): string => routes.map(({ pattern }) => pattern).join(", ");
 
 /** The Worker's routes and domains that wrangler.toml does not list. */

@@ -16,7 +16,7 @@ import {
 import { type AccountHosts, attachedTo, isSame, patternsOf } from "./attachments.ts";
 import type { LiveWorker } from "./what-is-live.ts";
 
-/** What identifies a project. */
+/** The settings and hosts by which a project recognizes its own Worker. */
 export interface ProjectHosts {
   readonly settings: PlatformSettings;
   readonly controlHost: string | undefined;

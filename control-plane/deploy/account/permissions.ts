@@ -26,5 +26,4 @@ export function permissionFor(path: string): string {
   return path.includes("/dns_records") ? PERMISSIONS.records : PERMISSIONS.zones;
 }
 
-/** A message that names the permissions for setting routes. */
 export const ROUTES_NEED: string = `To set routes, a token needs the permissions ${PERMISSIONS.routes} and ${PERMISSIONS.zones}.`;

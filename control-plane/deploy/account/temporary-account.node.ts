@@ -34,7 +34,8 @@ export function existingTemporaryAccount(): TemporaryAccount | undefined {
  * that say why there is none.
  */
 export async function openTemporaryAccount(): Promise<TemporaryAccount | readonly string[]> {
-  // Any command that needs an account creates it. This one changes nothing, and prints least.
+  // Any wrangler command that needs an account creates the temporary one. This command changes nothing else, and prints
+  // least.
   const words = ["kv", "namespace", "list", "--temporary", "--env", ""];
   const { code } = await runWrangler(words, "show", {}, fileForLogin());
   const account = code === 0 ? existingTemporaryAccount() : undefined;

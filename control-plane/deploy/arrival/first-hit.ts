@@ -9,18 +9,23 @@ import { cacheStatusOf, missCauseOf } from "../../doctor/site/misses.ts";
 import { linksOfPage } from "../../site/page-links.ts";
 import { type NoResponse, redirectTarget, type SeenResponse } from "../../site/response.ts";
 
-/** The most requests for one URL. The third is usually a hit: the first is a scout, and the second fills the cache. */
+/**
+ * How often one URL is requested at most. The third is usually a hit: the first is a scout, and the second fills the
+ * cache.
+ */
 const TRIES = 4;
-/** The most pauses to wait for a new deployment's regions, which are cut off until they have heard from each other. */
+/**
+ * How many one-second pauses to allow for a new deployment's regions, which are cut off until they have heard from each
+ * other.
+ */
 const WAITS = 20;
 const WAIT_MILLIS = 1_000 as Millis;
-/** The most redirects to follow, such as from `/` to `/en/`. */
+/** The maximum number of redirects to follow. */
 const REDIRECTS = 3;
 /** How many of the page's files are tried if the page is no hit. */
 const FILES = 3;
 
 export interface HitPorts {
-  /** Sends a GET with these headers. */
   readonly visit: (url: URL, headers: Readonly<Record<string, string>>) => Promise<SeenResponse | NoResponse>;
   readonly pause: (time: Millis) => Promise<void>;
 }

@@ -7,7 +7,7 @@ import type { ConnectionError } from "../../site/connection-errors.ts";
 import { isFromMeridian } from "../../site/plain-http.ts";
 import { resolved } from "../../site/response.ts";
 
-/** The most redirects to follow, such as from `/` to `/en/`. */
+/** The maximum number of redirects to follow. */
 const REDIRECTS = 5;
 
 /**
@@ -17,7 +17,6 @@ export type HostResponse =
   | { readonly status: number; readonly headers: Readonly<Record<string, string | undefined>>; readonly body?: string }
   | { readonly code: string; readonly error: ConnectionError };
 
-/** Sends a GET with these headers. */
 export type FetchHost = (url: string, headers: Readonly<Record<string, string>>) => Promise<HostResponse>;
 
 /** A site's first page, after following its redirects. */
@@ -30,7 +29,10 @@ export interface FirstPage {
   readonly isMeridians: boolean;
 }
 
-/** Requests `start` with `query`, and follows its redirects to URLs below it. Others may be outside the route. */
+/**
+ * Requests `start` with `query`, and follows its redirects to URLs below it. Other redirects may leave the Worker's
+ * route.
+ */
 export async function firstPage(start: string, query: string, fetchHost: FetchHost): Promise<FirstPage> {
   const { href } = new URL(start);
   const requested = new Set<string>();

@@ -13,7 +13,10 @@ import { OPERATION_LIMITS } from "../../operations/limits.ts";
 import { makeToken } from "../secrets/new-token.node.ts";
 import { hostConnector } from "./arrival.node.ts";
 
-/** How long a run's token is valid. wrangler may wait for a person meanwhile. */
+/**
+ * The lifetime of the token that `deploy` makes for its own purge and prefetch. It is long because wrangler may wait
+ * for a person's input.
+ */
 const RUN_TOKEN_MILLIS = 3_600_000;
 /** How long a first page may take. Cloudflare gives up a connection to an origin after 19 seconds. */
 const FIRST_PAGE_MILLIS = 30_000;
@@ -25,8 +28,8 @@ export function makeRunToken(): { readonly token: string; readonly options: read
 }
 
 /**
- * The result of prefetching a first page. `no-origin`: the origin was unreachable. `skipped` says nothing about the
- * origin.
+ * The result of prefetching a first page. `no-origin`: the origin was unreachable. `skipped`: the prefetch did not test
+ * the origin.
  */
 export type Rehearsed =
   | { readonly kind: "responded"; readonly status: number }
@@ -40,7 +43,10 @@ export interface Rehearsal {
   request(url: string, region: RegionId): Promise<Rehearsed>;
 }
 
-/** A `Rehearsal` that calls `api` until `signal` aborts. Undefined if no request may leave this machine. */
+/**
+ * Returns the purge and prefetch calls to the control API at `api`, which `signal` aborts. Undefined if no request may
+ * leave this machine.
+ */
 export function rehearsalAt(api: string, token: string, signal: AbortSignal): Rehearsal | undefined {
   const connect = hostConnector();
   if (connect === undefined) return undefined;

@@ -22,13 +22,13 @@ export interface ReachedApi {
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** The token for `api`. `MERIDIAN_TOKEN` belongs to another deployment if `MERIDIAN_API` names one. */
+/** Returns `MERIDIAN_TOKEN`, unless it is invalid or `MERIDIAN_API` names another API than `api`. */
 export function tokenFor(api: string, { MERIDIAN_API = "", MERIDIAN_TOKEN = "" }: Variables): string | undefined {
   const [named, token] = [bareValue(MERIDIAN_API), bareValue(MERIDIAN_TOKEN)];
   return token !== "" && isTokenText(token) && (named === "" || URL.parse(named)?.origin === api) ? token : undefined;
 }
 
-/** Prints a line for each origin that could have another shield. */
+/** Measures the origins' latency from every region, and prints whether their shields are well placed. */
 export async function reportShields(
   config: Config,
   { api, newToken }: ReachedApi,

@@ -20,7 +20,7 @@ const TIMEOUT_MILLIS = 300_000;
  */
 const STEADY_ROUNDS = 3;
 const PAUSE_MILLIS = 2_000 as Millis;
-/** The least time before a line of progress repeats a cause. A new cause is printed at once. */
+/** The minimum time before the same reason for waiting is printed again. A new reason is printed at once. */
 const PROGRESS_MILLIS = 20_000;
 
 const SPREADING_ADVICE = "Cloudflare may need longer";
@@ -66,8 +66,8 @@ interface Finding {
 }
 
 /**
- * Checks a trial repeatedly, until it works or is known to be broken. After `TIMEOUT_MILLIS`, no new series of rounds
- * begins.
+ * Checks a trial repeatedly, until it works or is known to be broken. After `TIMEOUT_MILLIS`, it starts no further
+ * attempt.
  */
 export async function awaitTrial(trial: ExpectedTrial, ports: TrialPorts): Promise<TrialReadiness> {
   const startedAt = ports.now();
@@ -104,7 +104,7 @@ async function steadyFinding(trial: ExpectedTrial, ports: TrialPorts): Promise<F
   return first;
 }
 
-/** One round: queries both hosts for their version, and then requests the site's first page. */
+/** Queries the trial's site and control hosts for their version, and then requests the site's first page. */
 async function checkOnce(
   { site, control, version, originOf }: ExpectedTrial,
   fetchHost: FetchHost,
@@ -123,7 +123,8 @@ async function checkOnce(
 function findingInPage(site: string, page: FirstPage, origin: string | undefined): Finding | undefined {
   const { url, response } = page;
   if ("error" in response && response.code === "UND_ERR_HEADERS_TIMEOUT") {
-    // Some origins take a minute to wake, so the wait goes on. A redirect's query may differ each time, and is left out.
+    // Some origins take a minute to wake, so the wait goes on. The message omits the URL's query, which a redirect may
+    // change each time.
     const cause = `${url.split("?")[0]}: the Worker runs, but this page does not arrive in time`;
     if (origin === undefined) return { kind: "pending", cause, advice: LOG_ADVICE };
     const advice = "Check that the origin is up, and that no firewall drops requests from Workers";
@@ -132,7 +133,8 @@ function findingInPage(site: string, page: FirstPage, origin: string | undefined
   if (!page.isMeridians) return findingIn(site, response);
   const cause = whyBroken(page, undefined) ?? whyDoubtful(page, undefined);
   if (cause === undefined) return undefined;
-  // Rounds must agree on the cause, so it leaves out the page's URL. A redirect to a login may have a new one each time.
+  // `cause` omits the page's URL, because repeated checks must give the same text, and a login redirect's URL may
+  // change.
   return {
     kind: "broken",
     cause: `${site}: ${cause}${origin === undefined ? "" : `. The page's origin is ${origin}`}`,

@@ -51,7 +51,7 @@ export function routesVariable(settings: PlatformSettings): string | undefined {
   return routes.length > 0 && new TextEncoder().encode(text).length <= VARIABLE_BYTES ? text : undefined;
 }
 
-/** The two `workers_dev` lines from which a wrangler.toml without routes should choose. */
+/** The two `workers_dev` lines that are offered to a user whose wrangler.toml has no routes. */
 export const WORKERS_DEV_CHOICE: readonly string[] = [
   "workers_dev = false  # only routes lead to Meridian",
   "workers_dev = true   # the site is public on workers.dev",
@@ -161,8 +161,8 @@ export function borrowedOrigin(host: string, { routes, origins, aliases }: Confi
 }
 
 /**
- * Warns of hosts in `taken` that will show another host's pages. A deployment's only host is exempt, since its origin
- * may just have another name. Among several, each may have had its own site or redirect.
+ * Warns if hosts that are newly routed to Meridian (`taken`) will show another host's pages. A deployment's only host
+ * is exempt, since its origin may just have another name. Among several, each may have had its own site or redirect.
  */
 export function describeFurtherHosts(
   taken: readonly PublicRoute[],

@@ -28,8 +28,8 @@ function routesFor(host: string, { routes, aliases }: Config): Route[] {
 }
 
 /**
- * Warns of hosts in `taken` that expose an origin under a further name, which the zone's rules may not cover. `all`:
- * this environment's site hosts.
+ * Warns if newly routed hosts (`taken`) expose an origin under a further name, which the zone's rules may not cover.
+ * `all`: this environment's site hosts.
  */
 export function describeOpenHosts(
   taken: readonly string[],

@@ -80,7 +80,7 @@ export function checkPlatform(settings: PlatformSettings, config: Config): Findi
       },
     });
   }
-  // Clients reach the default entrypoint. Its own setting overrides the Worker's.
+  // The `cache` setting of the default entrypoint, which clients reach, overrides the Worker's.
   const ownCache = settings.exports?.default?.cache?.enabled;
   if (ownCache ?? settings.cache?.enabled) {
     refuse(

@@ -38,7 +38,6 @@ const accountLines = ({ accountId }: HostSettings): string[] => (accountId ? [`a
 
 const variableLine = (host: string): string => `${CONTROL_HOST_VARIABLE} = "${host}"`;
 
-/** The settings as lines of TOML. */
 export const tomlLines = (hosts: HostSettings): string[] => [
   ...accountLines(hosts),
   "workers_dev = false",
@@ -52,7 +51,10 @@ const TABLE = /^[ \t]*\[\[?([\w."' -]+)\]\]?[ \t]*(?:#.*)?(?:\r?\n|$(?![\s\S]))/
 const EXAMPLE =
   /^# workers_dev = false\r?\n# routes = \[\r?\n(?:# {3}\{ pattern = "(?:www|cdn-control)\.example\.com.*\r?\n){2}# \]\r?\n/m;
 
-/** Replaces the lines between a table's header and the next; undefined if there is no such table. "" is the top. */
+/**
+ * Replaces the lines between a table's header and the next; undefined if there is no such table. An empty name means
+ * the top level.
+ */
 function inTable(text: string, name: string, edit: (body: string) => string): string | undefined {
   const headers = [...text.matchAll(TABLE)];
   const own = headers.find(([, written = ""]) => written.replace(/["' ]/g, "") === name);
@@ -73,7 +75,7 @@ export function tomlWithHosts(whole: string, environment: string | undefined, ho
   const edited = inTable(withTable || text, table, (before) => {
     let body = before;
     const added = accountLines(hosts);
-    /** Changes a setting where it stands, or else adds its lines. */
+    /** Replaces a setting in place, or adds `lines` if it is missing. */
     const set = (present: RegExp, replace: (start: string, rest: string) => string, lines: readonly string[]): void => {
       if (present.test(body)) body = body.replace(present, (_, start: string, rest: string) => replace(start, rest));
       else added.push(...lines);

@@ -72,7 +72,7 @@ export function likelySites(config: Config, settings: PlatformSettings): string[
   return [new URL(host === "client" ? url : `https://${host}`).hostname].filter(isRoutable);
 }
 
-/** The hosts in an answer, which may also be pasted URLs; undefined if it has anything else. */
+/** Parses the host names or URLs that the user entered; undefined if the text has anything else. */
 export function hostsIn(answer: string): string[] | undefined {
   const words = answer.split(/[\s,]+/).filter((word) => word !== "");
   const hosts = words.map((word) => word.toLowerCase().replace(/^https?:\/\/|\/\*?$/g, ""));

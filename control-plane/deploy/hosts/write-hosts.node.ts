@@ -34,7 +34,7 @@ export type WrittenHosts =
   | { readonly kind: "written"; readonly files: readonly string[]; readonly config: Config }
   | { readonly kind: "unwritten"; readonly lines: readonly string[] };
 
-/** A file's new bytes, if it may be written and `isRight` accepts a copy with them. */
+/** Returns a file's edited bytes; undefined unless the file is writable and `isRight` accepts an edited copy. */
 async function checkedEdit(
   file: string,
   edit: (text: string) => string | undefined,

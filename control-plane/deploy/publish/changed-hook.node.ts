@@ -25,7 +25,7 @@ export interface Hooked {
   readonly hook: string | undefined;
 }
 
-/** The command that removes what the earlier code has cached. */
+/** The purge command for responses that an earlier `fetchOrigin` has cached. */
 export function purgeCommand({ config, settings }: Hooked): string {
   const { controlHost } = ingressOf(settings, config);
   return `npx meridian purge --everything --wait complete${controlHost ? ` --api https://${controlHost}` : ""}`;

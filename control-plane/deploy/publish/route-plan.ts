@@ -17,7 +17,7 @@ import {
 import { type AccountHosts, attachedTo, isSame, leftOver } from "../account/attachments.ts";
 import type { LiveWorker } from "../account/what-is-live.ts";
 
-/** The routes of a deployment's two steps. */
+/** The routes that a deployment sets with the upload, and those that it adds after checking the new version. */
 export interface RoutePlan {
   /**
    * The site's new routes and domains, which are held back until after the upload. If there are none, the upload sets
@@ -26,7 +26,7 @@ export interface RoutePlan {
   readonly held: readonly PublicRoute[];
   /** The routes that the upload sets. */
   readonly first: readonly WrittenRoute[];
-  /** The routes of the second step: `first` and `held`. */
+  /** The routes to set once the new version has been checked: `first` and `held`. */
   readonly all: readonly WrittenRoute[];
 }
 
@@ -59,7 +59,7 @@ function isKnownToBeNew(
   if (isAttached) return false;
   const isHostServed = reaches(attachedTo(hosts, settings), hostPattern(route));
   if (isHostServed) return false;
-  // A Meridian that is live may have routes that the account does not show.
+  // If the routes could not all be listed, a deployed Meridian may already have this one.
   const isListIncomplete = hosts.gaps.some((gap) => gap.kind === route.kind && gap.where === "anywhere");
   return !(live.code === "meridian" && isListIncomplete);
 }
@@ -71,7 +71,7 @@ const reaches = (routes: readonly PublicRoute[], host: string): boolean =>
 const asWritten = ({ pattern, kind }: PublicRoute): WrittenRoute =>
   kind === "domain" ? { pattern, custom_domain: true } : pattern;
 
-/** The file's routes, under either of wrangler's two keys. */
+/** The routes of wrangler.toml, from `routes` or `route`. */
 function writtenRoutes({ routes, route }: PlatformSettings): readonly WrittenRoute[] {
   if (routes !== undefined) return routes;
   return route === undefined ? [] : [route];

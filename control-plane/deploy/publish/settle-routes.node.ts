@@ -45,8 +45,8 @@ export async function settleRoutes(
     if (gap === undefined) output.out(`Removed ${pattern}, which ${fileOf(settings)} does not list.`);
     else errors.push(`${pattern} may still lead to Meridian: Cloudflare did not list the ${kind}s (${gap.detail}).`);
   }
-  // An unread list matters only if the file has no entry of its kind (route or domain). Otherwise wrangler has replaced
-  // that whole list.
+  // A failure to list routes or domains matters only if wrangler.toml has none of that kind. Otherwise wrangler has
+  // replaced them all.
   const gap = hosts.gaps.find(({ kind }) => !publicRoutes(settings).some((route) => route.kind === kind));
   if (gap !== undefined && errors.length === 0 && listsRoutes(settings)) {
     const doubt = `A ${gap.kind} that ${fileOf(settings)} no longer lists may still lead to Meridian: Cloudflare did not list the ${gap.kind}s (${gap.detail}).`;

@@ -31,7 +31,7 @@ import { statusOf } from "../arrival/first-page.ts";
 import type { Rehearsal } from "../arrival/rehearsal.node.ts";
 import type { RoutePlan } from "./route-plan.ts";
 
-/** Tries of each call of the control API. A version that has just been uploaded may not have spread yet. */
+/** How often each call of the control API is tried. A version that has just been uploaded may not have spread yet. */
 const REHEARSAL_TRIES = 2;
 
 /** A deployment that is about to route a site's hosts to Meridian. */
@@ -42,7 +42,7 @@ export interface Taking {
   /** The Worker before this run. */
   readonly before: LiveWorker;
   readonly plan: RoutePlan;
-  /** The URLs to check for the held-back routes. */
+  /** The URLs to check for the site's new routes. */
   readonly targets: readonly HostTarget[];
   readonly expected: ExpectedDeployment;
   /** Purges and prefetches through the control API. Absent if this machine cannot call one. */
@@ -66,11 +66,11 @@ export interface Taken extends Arrivals {
   readonly state: readonly string[];
 }
 
-/** The line which says that the held-back routes are not set. */
+/** The message that the site's new routes are not set, so its traffic is unchanged. */
 export const asBefore = ({ held }: RoutePlan): string[] =>
   held.length === 0 ? [] : [`Meridian has not taken ${patternsOf(held)}: the site is as before.`];
 
-/** Adds the held routes, checks them, and removes them again unless that passes. */
+/** Adds the site's new routes, checks their hosts, and removes the routes again if the check fails. */
 export async function takeSite(taking: Taking, ports: TakingPorts, output: Output): Promise<Taken> {
   const { account, settings, plan, targets, interrupt } = taking;
   const failed = (errors: readonly string[], state: readonly string[]): Taken => ({
@@ -199,7 +199,7 @@ async function rehearse(
   return { warning: `${name}: ${change}. A rule of the zone may explain that, so the check decides.` };
 }
 
-/** Removes the held routes, and says who serves their hosts now. */
+/** Removes the site's new routes, and says who serves their hosts now. */
 async function giveBack(
   { account, settings, plan, expected }: Taking,
   pause: ArrivalPorts["pause"],
@@ -211,8 +211,8 @@ async function giveBack(
     return removeAttachments(account, settings, hosts, added(hosts));
   };
   await remove();
-  // Removes them a second time: an interrupted wrangler's call may take effect late, a refusal may be brief, and the
-  // login may have expired.
+  // Removes the routes a second time: a call by an interrupted wrangler may take effect late, a refusal may be brief,
+  // and the login may have expired.
   await pause(PROPAGATION_PAUSE_MILLIS as Millis);
   await account.renew?.();
   const { hosts, refusals } = await remove();

@@ -13,7 +13,6 @@ export interface LocalSecret {
 const putCommand = (name: string, settings: PlatformSettings): string =>
   `npx meridian wrangler secret put ${name}${environmentOption(settings)}`;
 
-/** Instructions for setting the secrets that the team's own code reads. */
 export function describeLocalSecrets(secrets: readonly LocalSecret[], settings: PlatformSettings): string[] {
   if (secrets.length === 0) return [];
   return [
@@ -25,7 +24,6 @@ export function describeLocalSecrets(secrets: readonly LocalSecret[], settings: 
   ];
 }
 
-/** Instructions for setting the missing secrets. */
 export function describeMissingSecrets(
   missing: readonly string[],
   settings: PlatformSettings,

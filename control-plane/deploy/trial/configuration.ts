@@ -14,8 +14,8 @@ const REGION_COUNT = 3;
 const SPREAD: readonly string[] = ["enam", "weur", "apac"];
 
 /**
- * Chooses a trial's regions: all that `shield`, `residency` or `prefer` name. Up to `REGION_COUNT`, it adds those at an
- * origin, and then one per continent.
+ * Chooses a trial's regions: all that `shield`, `residency` or `prefer` name. To reach `REGION_COUNT`, it adds the
+ * origins' regions, and then one per continent.
  */
 function trialRegions({ regions, origins, routes }: ConfigInput | Config): string[] {
   const named = new Set<unknown>([

@@ -82,7 +82,7 @@ export async function deployTrial(wanted: WantedTrial, dialogue: TrialDialogue):
     ]);
 
   const claim = "claimUrl" in account ? [`To keep it beyond the hour:  ${account.claimUrl}`] : [];
-  // These lines precede the check, because the user may interrupt its wait.
+  // The addresses and the token are printed first, because the user may interrupt the long check.
   for (const line of [...describeNextSteps(uploaded.hosts, uploaded.adminToken), removal, ...claim, ""])
     dialogue.out(line);
   const problems = await checkTrialHosts(uploaded.hosts, uploaded.version, config, dialogue);

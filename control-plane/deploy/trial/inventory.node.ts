@@ -14,7 +14,7 @@ import { trialNames } from "./workers.ts";
 
 /** The account's Workers whose names are those of this project's trial. */
 export interface Inventory {
-  /** The name from which a new trial's names are made. */
+  /** The project's Worker name, from which a trial's Worker names are derived. */
   readonly project: string;
   /** The file that records the trial's name. Each account and environment has its own. */
   readonly recordFile: string;

@@ -11,11 +11,11 @@ import { replaceFile } from "../../input/replace-file.node.ts";
 
 /** A project's record of a trial that it has deployed. */
 export interface TrialRecord {
-  /** The name from which the Workers' names were made. */
+  /** The project's Worker name, from which the trial's Worker names were derived. */
   readonly project: string;
   /** The options of `deploy` and `undeploy` for this trial, such as `--trial --env staging`. */
   readonly options: string;
-  /** The folder that deployed it. Releases up to 0.22 did not record that. */
+  /** Which project folder deployed the trial. Releases up to 0.22 did not record that. */
   readonly owner: "this-folder" | "another-folder" | "unknown";
 }
 
@@ -57,7 +57,7 @@ export function readRecord(file: string): TrialRecord | undefined {
   return { project: record.project, options: record.options, owner: isOwn ? "this-folder" : "another-folder" };
 }
 
-/** The records in a project's `state` folder, except those that came with a copy. */
+/** The trial records in a project's `state` folder, except those that were copied from another project. */
 export const recordedTrials = (state: string): TrialRecord[] =>
   (existsSync(state) ? readdirSync(state) : [])
     .filter((name) => name.startsWith(PREFIX))

@@ -1,4 +1,4 @@
-// What `deploy --trial` says before it asks, and after the upload.
+// The texts that `deploy --trial` prints before its question and after the upload.
 
 import type { ServiceBinding } from "../../../config/deployment/platform-settings.ts";
 import type { Config } from "../../../config/schema/schema.ts";

@@ -64,7 +64,8 @@ async function uploadWorker(
   script: string,
   secrets: Readonly<Record<string, string>> = {},
 ): Promise<UploadResult> {
-  // Lies beside the project's wrangler file, because wrangler chooses the login by folder, and subfolders inherit it.
+  // The temporary folder is beside the project's wrangler file, because wrangler chooses the login by folder, and
+  // subfolders inherit it.
   const folder = mkdtempSync(join(dirname(fileForLogin()), ".meridian-trial-"));
   const file = join(folder, "wrangler.json");
   const common = {

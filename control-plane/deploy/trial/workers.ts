@@ -38,7 +38,7 @@ export const siblingBindings = (
     return services.find((one) => one.binding === binding) ?? (isSibling ? { binding, service } : []);
   });
 
-/** The bindings that lead the example's origins to the shop. */
+/** The service bindings from example origins to the example shop, which runs in the trial's control Worker. */
 export const shopBindings = ({ origins }: Config, { control }: TrialNames): ServiceBinding[] =>
   Object.entries(origins)
     .filter(([, origin]) => isExampleOrigin(origin))
@@ -53,7 +53,7 @@ export const controlWorker = (names: TrialNames, hosts?: TrialNames): object => 
   services: hosts === undefined ? [] : [{ binding: "MERIDIAN", service: names.site }],
 });
 
-/** The site's Worker. wrangler.toml gives the reasons for its settings. */
+/** The wrangler settings of the trial's site Worker. wrangler.toml explains them. */
 export const siteWorker = (names: TrialNames, hosts: TrialNames, services: readonly ServiceBinding[]): object => ({
   name: names.site,
   vars: { [TRIAL_VARIABLE]: hosts.site, [CONTROL_HOST_VARIABLE]: hosts.control },

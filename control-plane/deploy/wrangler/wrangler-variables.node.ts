@@ -44,7 +44,8 @@ export const dotenvFiles = (environment?: string): string[] =>
 
 /** Reads the variables in these `.env` files. With `names`, it reads only those, and the process's own values win. */
 export function readDotenv(folder: string, files: readonly string[], names?: readonly string[]): Variables {
-  // Borrows the reader of `wrangler dev`, and overrides two variables that the user may have set for that command.
+  // Uses wrangler's `.env` reader, and meanwhile overrides two of its options that the user may have set for `wrangler
+  // dev`.
   const own = process.env;
   process.env = { ...own, CLOUDFLARE_LOAD_DEV_VARS_FROM_DOT_ENV: "true", CLOUDFLARE_INCLUDE_PROCESS_ENV: "false" };
   try {
