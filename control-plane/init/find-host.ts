@@ -7,7 +7,7 @@ import { originSchema } from "../../config/schema/origin-schema.ts";
 import { resolved } from "../site/response.ts";
 import { type FetchSite, mentions, redirectOf, type Seen } from "./seen.ts";
 
-/** The most files, redirects or hosts that `init` tries in one step. */
+/** The maximum number of files, redirects or hosts that `init` tries in one step. */
 export const LOOKED_AT = 5;
 
 /** A first page, the redirects that led to it, and the `Host` with which they were requested. */
@@ -24,7 +24,7 @@ export const isFixedHost = (text: string): boolean =>
 /** Requests a page, and follows redirects within its host, such as that to a language. */
 async function visit(fetchSite: FetchSite, start: URL, host: string): Promise<FirstPage> {
   const site = new URL(`${start.protocol}//${host}`);
-  // nginx joins the name in `Host` with the port on which it listens.
+  // nginx's redirects combine the name from `Host` with nginx's own port, so that host counts as the site's too.
   const own = [site.host, `${site.hostname}:${start.port}`];
   const redirects: Seen[] = [];
   let page = await fetchSite(start.pathname + start.search, { host });

@@ -24,7 +24,7 @@ export const isPrivate = (one: Seen): boolean => directivesOf(one).private || di
 /** Whether every request for a response reaches the origin, whatever TTL a route gives it. */
 export const forbidsHits = (one: Seen): boolean => isPrivate(one) || directivesOf(one).noCache;
 
-/** A response's lifetime on a route, and whether its `Age` shows that this has passed already. */
+/** A response's freshness lifetime on a route. `isUsedUp`: its age has already reached that lifetime. */
 export function lifetimeOn(route: Route, one: Seen): Lifetime & { readonly isUsedUp: boolean } {
   const [headers, at, policy] = [headersOf(one), sentAt(one), policyOf(route, RETENTION_SECONDS)];
   const head = { status: one.status, headers, bornAt: bornAt({ headers, requestAt: at, responseAt: at }) };

@@ -12,8 +12,7 @@ const LOOK_BODY_MILLIS = 5_000;
 const NAVIGATION = { "user-agent": "meridian-init", accept: "text/html,*/*;q=0.8", "sec-fetch-dest": "document" };
 
 /**
- * Sends requests to the server at `origin` until `signal` aborts. `bodyMillis` is the most that the rest of a response
- * may take.
+ * Sends requests to the server at `origin` until `signal` aborts. `bodyMillis` is the timeout for a response's body.
  */
 export const siteFetcherOf =
   (origin: string, signal: AbortSignal, bodyMillis: number = LOOK_BODY_MILLIS): FetchSite =>

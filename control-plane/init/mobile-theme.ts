@@ -1,5 +1,5 @@
-// Finds out whether phones get other pages, with the browsers and the comparison of `doctor`. A difference counts
-// only if each browser gets the same page twice, apart from times and tokens.
+// Finds out whether phones get other pages, by comparing pages for two user agents as `doctor` does. A difference
+// counts only if each browser gets the same page twice, apart from times and tokens.
 
 import { DEVICE_AGENTS } from "../../config/runtime/http/browser-headers.ts";
 import { DESKTOP_AGENT, PHONE_AGENT } from "../site/agents.ts";

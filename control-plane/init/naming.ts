@@ -18,7 +18,7 @@ export interface SiteNaming {
   readonly naming: Naming;
   /** Where the site's host name was found: in the first page's links, or elsewhere in a page or feed. */
   readonly namedIn: "links" | "text";
-  /** Whether the server gives its first page for the front door's `Host` too. */
+  /** Whether the server returns the same site when `Host` is the local CDN's address. */
   readonly takesDoor: boolean;
 }
 
@@ -39,7 +39,7 @@ const pathsIn = (page: Seen): readonly string[] =>
 function isAlike(one: Seen, other: Seen | undefined): boolean {
   if (other?.status !== one.status || other.headers["content-type"] !== one.headers["content-type"]) return false;
   const [paths, others] = [pathsIn(one), new Set(pathsIn(other))];
-  // Half of the links must match, since some change with each request.
+  // Only half of the links need to match, since some change with each request.
   return titleOf(one) === titleOf(other) && paths.filter((path) => others.has(path)).length >= paths.length / 2;
 }
 

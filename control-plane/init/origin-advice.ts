@@ -83,8 +83,8 @@ const isConfiguredAs = ({ loginHost, seen }: SiteSurvey, host: string): boolean 
   loginHost === undefined ? seen.some((one) => mentions(one, host)) : loginHost === host;
 
 /**
- * The front door as `localhost` instead of 127.0.0.1. The local run replaces that name in `Origin`, so the site gets it
- * only with a fixed `host`.
+ * The front door's host with `localhost` instead of 127.0.0.1. The local run replaces that name in `Origin`, so a site
+ * that expects it needs a fixed `host`.
  */
 const aliasOf = (door: string): string => door.replace("127.0.0.1", "localhost");
 
@@ -95,7 +95,7 @@ function hostFor(survey: SiteSurvey, site: Recognized): string | undefined {
   if (host !== own) return host;
   if (takesDoor && isConfiguredAs(survey, door)) return "client";
   if (takesDoor && isConfiguredAs(survey, aliasOf(door))) return aliasOf(door);
-  // A site whose login is configured with the server's own address accepts only that. A local run sends it by default.
+  // If a site's login is configured with the server's own address, it accepts only that `Host`, which is the default.
   if (loginHost !== undefined && namesOf(origin).includes(loginHost)) return loginHost === own ? undefined : loginHost;
   if (makesAddressesFromHost(survey, site)) return "client";
   // Otherwise only a local server gets the visitor's `Host`. A deployment cannot send that to every public server, and
@@ -136,7 +136,7 @@ function openQuestion(
     return undefined;
   const hasAccounts = seen.some(hasLogin);
   if (origin.host === "client") {
-    // By default, a local run rewrites `Origin` to `https:` for an HTTPS server.
+    // An HTTPS server also needs `originHeader: "site"`, because a local run would rewrite `Origin` to `https:`.
     const also = survey.origin.startsWith("https:") ? ', and set originHeader: "site"' : "";
     const text = `If the site has a base URL, set it to the public one (here http://${door})${also}. Until then it may refuse logins, and the links in its mails lead past the CDN.`;
     return { text, isUrgent: hasAccounts };
@@ -167,7 +167,7 @@ function addressWarnings(survey: SiteSurvey, site: Recognized): string[] {
   const isFixed = naming === "fixed" || naming === "host";
   if (isFixed && namedIn === "links") {
     const [, port] = /^(?:localhost|127\.0\.0\.1):(\d+)$/.exec(host) ?? [];
-    // Meridian can run at the linked port, unless the origin itself listens there.
+    // If the site links to another local port than its own, Meridian can run at that port.
     if (port !== undefined && !namesOf(origin).includes(host)) {
       return door.endsWith(`:${port}`)
         ? []

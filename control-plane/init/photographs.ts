@@ -25,7 +25,9 @@ const isLargePhotograph = (one: Seen): boolean =>
   mediaTypeOf(one) !== "text/html" &&
   bytesOf(one) >= LARGE_BYTES;
 
-/** Adds the note to the route for files, or else to the last route, which takes all other paths. */
+/**
+ * Adds a comment that suggests `images` to the route for files, or else to the last route, which takes all other paths.
+ */
 export function withImagesNote(routes: readonly AdvisedRoute[], seen: readonly Seen[]): readonly AdvisedRoute[] {
   const large = seen.filter(isLargePhotograph);
   if (large.length === 0) return routes;

@@ -38,7 +38,7 @@ const NETWORKS: readonly (readonly [name: string, header: string, value?: RegExp
   ["Meridian", "meridian-request-id"],
   ["a CDN", "server", /cdn|akamai|ddos-guard|netlify|vercel|cloudfront/i],
   ["a CDN", "x-cdn"],
-  // Any proxy or cache prevents a guess too, although it may run on the server's own machine.
+  // A proxy or cache also prevents guessing the origin's place, even though it may run on the server's machine.
   ["a proxy", "via"],
   ["a cache", "x-cache"],
   ["a cache", "cache-status"],
@@ -54,7 +54,6 @@ export const twoRegionsOf = (country: string): string | undefined =>
 /** Up to this distance from a region's city, the region's name is as good as coordinates, and easier to check. */
 const NAMED_KILOMETRES = 1_500;
 
-/** The proposal for a site with these responses and addresses. */
 export function proposePlace(seen: readonly Pick<Seen, "headers">[], all: readonly RegisteredAddress[]): PlaceProposal {
   const unknown = (reason: string): PlaceProposal => ({ kind: "unknown", reason });
   const proxy = proxyIn(seen);

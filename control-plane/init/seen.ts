@@ -28,7 +28,7 @@ export const redirectOf = (one: Seen, site: string): URL | undefined => redirect
 export const mentions = (one: Seen, host: string): boolean =>
   /html|xml/.test(mediaTypeOf(one)) && hostsIn(one.body).includes(host);
 
-/** The paths of some responses, for a sentence. */
+/** Lists the first three responses' paths for a message. */
 export function listed(seen: readonly Seen[]): string {
   const paths = seen.map(({ path }) => path);
   return someOf(paths.slice(0, 3), paths.length);
