@@ -41,7 +41,7 @@ export function dryRunOf(all: readonly ApiDryRun[]): ApiDryRun {
   return { ...first, ...totals, spared, scopes, regions, missing, warnings: warningsOf(all) };
 }
 
-/** Each warning once; undefined if there is none. */
+/** The batches' warnings without duplicates; undefined if there are none. */
 export function warningsOf(responses: readonly Pick<ApiReceipt, "warnings">[]): ApiReceipt["warnings"] {
   const byDetail = new Map(responses.flatMap(({ warnings = [] }) => warnings.map((one) => [one.detail, one] as const)));
   return byDetail.size === 0 ? undefined : [...byDetail.values()];

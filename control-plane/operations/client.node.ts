@@ -26,7 +26,6 @@ import {
 import type { CommandFailure } from "./failure.ts";
 import { OPERATION_LIMITS } from "./limits.ts";
 
-/** Timeout for connecting to the control API. */
 const CLI_CONNECT_MILLIS = 5_000;
 
 /** The outcome of a request: the response and its status, or the reason that there is none. */
@@ -142,7 +141,8 @@ export class ApiClient {
   #fetch = async (url: string, { redirect: _never, ...sent }: SentRequest): Promise<ReceivedResponse> => {
     const { statusCode, headers, body } = await request(url, {
       ...sent,
-      // This client decompresses nothing. `doctor` also compares this value with what the Worker sees.
+      // Requests `identity`, because this client cannot decompress. `doctor` also checks whether the Worker sees this
+      // value.
       headers: { ...sent.headers, "accept-encoding": "identity" },
       dispatcher: this.#dispatcher,
     });

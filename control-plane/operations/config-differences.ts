@@ -22,7 +22,7 @@ export function differences(before: WrittenSettings, after: WrittenSettings): Di
   return [...compare("", earlier, later)];
 }
 
-/** The settings with all defaults, and routes by their names. What is invalid stays as it is written. */
+/** Prepares settings for comparison: fills in defaults, and keys routes by name. Invalid parts stay as written. */
 function named({ origins, routes, actions = {} }: WrittenSettings): object {
   const filled = routes.map((route) => {
     const read = routeSchema.safeParse(route).data;

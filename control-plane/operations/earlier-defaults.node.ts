@@ -1,4 +1,4 @@
-// Finds out whether the version in use has the defaults of an earlier release, and words the notice of `up` and
+// Finds out whether the version in use has the defaults of an earlier release, and writes the notice of `up` and
 // `status`. It only reads: the user decides whether a value was meant.
 
 import { type EarlierDefault, earlierDefaultsIn } from "../../config/legacy/filled-versions.ts";
@@ -13,10 +13,10 @@ export interface CheckedVersion {
   readonly settings: readonly EarlierDefault[];
 }
 
-/** The most routes that a line names. A site may have hundreds. */
+/** The maximum number of routes that a line names. */
 const NAMED_ROUTES = 5;
 
-/** Checks the version in use. `known` spares reading it again, because a version never changes. */
+/** Finds an earlier release's defaults in the version in use. If `known` is for the same version, it is reused. */
 export async function checkVersion(client: ApiClient, known?: CheckedVersion): Promise<CheckedVersion | FailedCall> {
   const state = await client.call(ROUTES.config, {});
   if (state.kind === "failed") return state;

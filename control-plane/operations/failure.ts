@@ -121,8 +121,8 @@ function errorsOfInput(problem: z.output<typeof problemSchema>, options: object)
 }
 
 /**
- * Words the API's validation errors by option: `--comment`, not `/comment`. Undefined unless every error belongs to an
- * option that the user gave.
+ * Rewrites the API's validation errors to name command-line options: `--comment`, not `/comment`. Undefined unless
+ * every error belongs to an option that the user gave.
  */
 function errorsOfOptions(problem: z.output<typeof problemSchema>, options: object): string[] | undefined {
   const [, parameter, error = ""] = /^(\w+): (.*)$/.exec(problem.detail) ?? [];
@@ -133,7 +133,7 @@ function errorsOfOptions(problem: z.output<typeof problemSchema>, options: objec
     const name = member === undefined || member in options ? member : member.replace(/^(tag|host)s$/, "$1");
     const given: unknown = Object.entries(options).find(([option]) => option === name)?.[1];
     if (name === undefined || given === undefined) return [];
-    // An index beyond the option's values belongs to a list file.
+    // An index beyond the option's values refers to an item from a list file, so the error is not this option's.
     if (Array.isArray(given) && Number(index) >= given.length) return [];
     const flag = name.replace(/[A-Z]/g, (capital) => `-${capital.toLowerCase()}`);
     const item = Array.isArray(given) && index !== undefined ? ` ${JSON.stringify(given[Number(index)])}` : "";
@@ -142,7 +142,7 @@ function errorsOfOptions(problem: z.output<typeof problemSchema>, options: objec
   return lines.length > 0 && lines.length === errors?.length ? lines : undefined;
 }
 
-/** Where to look up a name that the API does not know. */
+/** For each `no-such-...` error, the command that lists the valid names. */
 const LISTINGS: Readonly<Record<string, string>> = {
   "no-such-version": "To list the versions and their ids: npx meridian config history",
   "no-such-purge": "To list the purges and their ids: npx meridian purge list",

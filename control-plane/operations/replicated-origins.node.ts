@@ -23,7 +23,7 @@ export async function readReplicas(client: ApiClient, id: VersionId): Promise<Re
   );
 }
 
-/** A line for each primary, with the effects of the origins that are `down`. */
+/** A line for each primary origin that names its replicas, and says what follows if any of these servers is `down`. */
 export const replicaLines = (all: Replicas, down: readonly string[]): string[] =>
   Object.entries(all).map(([primary, replicas]) =>
     [

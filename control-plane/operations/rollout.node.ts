@@ -13,7 +13,7 @@ const COUNT_MILLIS = 3_000;
 /** The pause between two polls of a rollout's state. */
 const ROLLOUT_PAUSE_MILLIS = 1_000;
 
-/** Whether the version has these settings. Settings without `actions` keep those of the version. */
+/** Whether version `id` equals `settings`. If `settings` has no `actions`, they are not compared. */
 export async function hasSettings(client: ApiClient, id: string, settings: WrittenSettings): Promise<boolean> {
   const version = await client.call(ROUTES.version, { parameters: { id } });
   return (
@@ -42,7 +42,10 @@ export async function whyNoCanary(client: ApiClient, settings: WrittenSettings):
   return isLocal && !(await hasVisitors(client)) ? "this local run has no visitors" : undefined;
 }
 
-/** Whether requests keep coming. The first rise of the count may be from before the command, so there must be two. */
+/**
+ * Whether the CDN keeps getting requests. The count must rise twice, because it lags and so may first show earlier
+ * ones.
+ */
 async function hasVisitors(client: ApiClient): Promise<boolean> {
   let before = 0;
   for (const pause of [0, COUNT_MILLIS, COUNT_MILLIS]) {

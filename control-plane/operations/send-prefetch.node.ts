@@ -27,14 +27,15 @@ export interface PrefetchReport {
    * instead.
    */
   readonly publicHosts: Set<string>;
-  /** URLs that the first request leaves to later ones. */
+  /** How many URLs did not fit into the first API request. */
   deferred: number;
-  /** Sitemaps that are left to later requests. */
+  /** The sitemaps that have not been sent to the API yet. */
   readonly unread: string[];
 }
 
 /**
- * With `wait`, repeats the request until nothing is left; otherwise requests once and returns when the work has begun.
+ * Sends a prefetch. With `wait`, repeats the request until nothing is left; otherwise requests once and returns when
+ * the work has begun.
  */
 export async function sendPrefetch(
   client: ApiClient,

@@ -17,8 +17,8 @@ export interface DuePurge {
 type Routes = Pick<Config, "routes">;
 
 /**
- * The purge after `applied` has replaced a version; undefined if none is due. Routes are compared by name, which is a
- * part of their cache keys. A route that `replaced` lacks is compared with the deployed one.
+ * The purge that is needed when the version `applied` follows `replaced`; undefined if none is due. Routes are compared
+ * by name, which is a part of their cache keys. A route that `replaced` lacks is compared with the deployed one.
  */
 export function duePurge(
   applied: Routes,

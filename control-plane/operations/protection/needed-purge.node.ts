@@ -1,4 +1,4 @@
-// Finds the purge that is due after `config apply` or `config rollback`, and words the notice. It reads the versions
+// Finds the purge that is due after `config apply` or `config rollback`, and writes the notice. It reads the versions
 // from the control API. The notice never changes an exit code, and never contains a token.
 
 import { someOf } from "../../../config/runtime/text/wording.ts";
@@ -17,7 +17,7 @@ export interface NeededPurge {
   readonly command: string;
 }
 
-/** The most routes that the notice names. A site may have hundreds. */
+/** The maximum number of routes that the notice names. */
 const NAMED_ROUTES = 10;
 
 /** Compares the version in use with the one that it has replaced. `api`: the value of `--api`, if the user gave one. */
@@ -27,8 +27,8 @@ export async function findNeededPurge(
   api: string | undefined,
 ): Promise<NeededPurge | undefined> {
   const replaces = state.versions.find(({ id }) => id === state.version)?.replaces ?? COMPILED;
-  // `up` applies a saved file without this notice. Its version may already have the correction, so the deployed
-  // configuration is compared instead.
+  // If `up` made the replaced version from a saved file, that may have corrected a route without any notice. So the
+  // deployed configuration is compared instead.
   const earlier = isSaved({ ...state, version: replaces }) ? COMPILED : replaces;
   const [applied, replaced, deployed] = await Promise.all(
     [state.version, earlier, COMPILED].map(async (id) => {

@@ -17,14 +17,14 @@ export interface RoutePair {
   readonly deployed: Route;
 }
 
-/** The routes that match a class of requests: a bit for each of the version's, and then for each deployed one. */
+/** A set of routes as a bit mask: first the applied version's routes, then the deployed ones. */
 type RouteSet = bigint;
 /** Each route's patterns for paths, hosts or methods. An absent list matches everything. */
 type Patterns = readonly (readonly string[] | undefined)[];
 
 /**
- * The most combinations of request classes in one step, so that a command never hangs. Beyond that, all pairs of routes
- * count as possible.
+ * The limit on combinations of path, host and method patterns in one step, so that a command never hangs. Beyond it,
+ * any two routes are assumed to get the same request.
  */
 const COMBINED_CLASSES = 250_000;
 
@@ -109,7 +109,7 @@ function requestClasses(routes: readonly Route[]): RouteSet[] | undefined {
   const paths = routes.map(({ match }) => match.paths?.map(normalizePart));
   const hosts = routes.map(({ match }) => match.hosts);
   const methods = routes.map(({ match }) => match.methods?.flatMap((one) => (one === "GET" ? [one, "HEAD"] : one)));
-  // With `strictPaths`, routes also compete for a path as an origin may read it.
+  // With `strictPaths`, routes are also matched against the unescaped, lower-case path, as an origin may read it.
   const fold = (text: string): string => unescapedOnce(text).toLowerCase().replaceAll("*", "%2a");
   const readings = paths.map((list) => list?.map((pattern) => pattern.split("*").map(fold).join("*")));
   const [written, folded] = [classesOf(paths, "/"), classesOf(readings, "/")];
@@ -155,7 +155,7 @@ function combine(
   return distinct(left.flatMap((one) => right.map((other) => join(one, other))));
 }
 
-// V8 hashes only the lowest bits of a bigint, so a `Set` of these would be slow.
+// Removes duplicates by their text, because V8 hashes only a bigint's lowest bits, which makes a `Set` slow.
 const distinct = (sets: readonly RouteSet[]): RouteSet[] => [
   ...new Map(sets.map((set) => [set.toString(32), set])).values(),
 ];

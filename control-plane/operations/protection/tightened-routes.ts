@@ -22,7 +22,7 @@ export interface TightenedRoute {
 
 type Routing = Pick<Config, "origins" | "routes">;
 
-/** The routes that need a deployment, sorted by name. Both configurations are valid. */
+/** The routes that are stricter in `version` than in the deployed `compiled`, sorted by name. Both must be valid. */
 export function tightenedRoutes(version: Routing, compiled: Routing): TightenedRoute[] {
   const found = new Map<string, ReadonlySet<string>>();
   for (const { applied, deployed } of routePairs(version.routes, compiled.routes)) {
@@ -108,7 +108,8 @@ const IS_ENFORCED: Readonly<Record<Guard, (applied: RouteRules, deployed: RouteR
   jwt: enforcesToken,
   cors: enforcesCors,
   redirect: enforcesRedirects,
-  // Any change counts: a rewrite or another origin may hide a page, and an origin may grant access by a header.
+  // Any change counts as stricter: a rewrite or another origin may hide a page, and an origin may grant access by a
+  // header.
   rewrite: (applied, deployed) => JSON.stringify(applied.rewrite) === JSON.stringify(deployed.rewrite),
   origin: (applied, deployed) => applied.origin === deployed.origin,
   backups: (applied, deployed) => keepsServers("backups", applied, deployed),

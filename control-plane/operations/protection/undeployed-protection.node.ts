@@ -1,4 +1,4 @@
-// Words the notice of `config`, `status` and `doctor` that an applied version is stricter than the deployed
+// Writes the notice of `config`, `status` and `doctor` that an applied version is stricter than the deployed
 // configuration. Both are read from the control API, because the local file may match neither. Deploying other routes
 // replaces the version, which ends the notice. The notice never changes an exit code.
 
@@ -16,7 +16,7 @@ export type UndeployedProtection =
 
 export type CdnKind = "local-run" | "deployment";
 
-/** The most routes that the notice names. A site may have hundreds. */
+/** The maximum number of routes that the notice names. */
 const NAMED_ROUTES = 10;
 
 /** Compares a version; undefined if the deployed configuration is at least as strict. */
