@@ -11,25 +11,25 @@ import type { Purge } from "./purge-forms.ts";
 import { isWide, siteOf } from "./sites.ts";
 
 /**
- * The most purges in the backlog: three minutes' worth at the API's rate limit. Further ones become purges of their
- * whole host, or of everything.
+ * The maximum number of purges in the backlog: three minutes' worth at the API's rate limit. Further ones become purges
+ * of their whole host, or of everything.
  */
 export const RELAY_BACKLOG_PURGES = 100_000;
 const BACKLOG_CHARACTERS = 32 * MiB;
-/** Extra room in a full backlog for the whole-host purges that replace further purges, one for each host. */
+/** How many more purges a full backlog takes. These are the whole-host purges that replace newly arriving ones. */
 const WIDENED_PURGES = 1_000;
-/** The most refused purges that the relay keeps for its next start, which may have a better token. */
+/** The maximum number of refused purges that the relay keeps for its next start, which may have a better token. */
 export const RELAY_REFUSED_PURGES = 10_000;
 /**
- * The most scopes in a batch, and below, characters. Both are at most half of the API's limits, because a scope may
- * expand to two, and JSON adds escapes.
+ * The maximum number of scopes in a batch. This and `BATCH_CHARACTERS` are at most half of the API's limits, because a
+ * scope may expand to two, and JSON adds escapes.
  */
 const BATCH_PURGES = 2_500;
 const BATCH_CHARACTERS = 400 * KiB;
 /** The pause before retrying a single purge that has failed for an unknown reason. */
 const SUSPECT_MILLIS = 30_000;
 /**
- * The most wide batches (of whole hosts or everything) that are sent in a row: one for each kind and severity. A
+ * The maximum number of batches of whole hosts or everything that are sent in a row: one for each kind and severity. A
  * backlog that stays full would otherwise send nothing else.
  */
 const WIDE_BATCHES = 4;
@@ -144,8 +144,8 @@ export class Backlog {
   }
 
   /**
-   * Whether this batch is narrow, and a purge of a whole host or everything is waiting. The sender then sends that
-   * first, instead of retrying the batch.
+   * Whether a purge of a whole host or everything is waiting, and this batch has only narrower ones. The sender then
+   * sends the wide purge instead of retrying the batch.
    */
   isOvertaken(batch: Batch): boolean {
     return this.#wide.size > 0 && !isWideBatch(batch);
@@ -252,7 +252,10 @@ export class Backlog {
     return takesFailed ? failed : this.#form(this.#narrow, now);
   }
 
-  /** A batch has one kind of scope, because a limited token often may purge URLs but no tags. */
+  /**
+   * Forms a batch from the oldest waiting purges. It has one kind of scope, because a limited token often may purge
+   * URLs but no tags.
+   */
   #form(line: Map<string, Waiting>, now: EpochMillis): Batch | undefined {
     const [first] = line.values();
     if (first === undefined) return undefined;

@@ -37,7 +37,7 @@ const PARSERS: ReadonlyMap<string, (text: string) => ParsedScope> = new Map([
 
 /** Reads a journal's purges, and counts its damaged lines. Throws if an existing file cannot be read. */
 export function readJournal(file: string): { readonly purges: readonly Purge[]; readonly damaged: number } {
-  // A last line without an end was being written during a crash, so its request got no response.
+  // A last line without a newline is ignored: a crash interrupted its write, so its request was never acknowledged.
   const lines = existsSync(file) ? readTextLeniently(file).split("\n").slice(0, -1) : [];
   const purges = lines.flatMap((line): Purge[] => {
     const [, severity, kind = "", value = ""] = /^(hard|soft) (\w+)(?: (\S+))?$/.exec(line) ?? [];
@@ -92,7 +92,7 @@ export class Journal {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     const characters = write(`${this.#file}.new`, "w", this.#backlog.all);
     renameSync(`${this.#file}.new`, this.#file);
-    // Windows cannot open a folder.
+    // Syncs the folder, so that the rename is durable. Windows cannot open a folder to do that.
     if (process.platform !== "win32") synchronized(folder, "r", () => undefined);
     this.#characters = characters;
     this.#backdate();

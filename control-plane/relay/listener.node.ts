@@ -7,7 +7,7 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { PURGE_METHODS } from "./purge-forms.ts";
 import { type ReadHead, readHead } from "./request-head.ts";
 
-/** The most open connections. Each may buffer one request's head. */
+/** The maximum number of open connections. Each may buffer one request's head. */
 const MAX_CONNECTIONS = 1_024;
 /** How long a silent connection stays open. */
 const IDLE_MILLIS = 60_000;
@@ -33,7 +33,6 @@ export type Handler = (received: Received) => Promise<RelayResponse>;
 
 export interface Listener {
   readonly address: ListenAddress;
-  /** Closes the socket and its connections. */
   close(): void;
 }
 
@@ -67,14 +66,14 @@ function serve(socket: Socket, handle: Handler): void {
     const connection = request.kind === "head" ? request.head.connection : "close";
     responded = Promise.all([handle(request), responded]).then(([response]) => {
       const isHead = request.kind === "head" && request.head.method === "HEAD";
-      // A client that reads no responses must not fill the memory with them.
+      // Stops reading from a client that reads no responses, so that they do not pile up in memory.
       if (socket.writable && !socket.write(responseOf(response, connection, isHead ? "head" : "whole"))) socket.pause();
     });
     if (connection === "close") end();
   };
   socket.setEncoding("latin1").setTimeout(IDLE_MILLIS, () => socket.destroy());
   socket.on("drain", () => socket.resume()).on("end", end);
-  // Only a response is lost when a client resets its connection.
+  // Socket errors are ignored: a client that resets its connection loses only its response.
   socket.on("error", () => socket.destroy());
   socket.on("data", (text: string) => {
     if (received !== undefined) received += text;

@@ -7,10 +7,10 @@ import type { Receipt } from "../client/messages.ts";
 import { textOf } from "../purge/scope.ts";
 import type { Purge } from "./purge-forms.ts";
 
-/** The most characters of an event's text in a log line. */
+/** The maximum length of an event's text in a log line. */
 const LINE_CHARACTERS = 1_000;
 const QUOTED_CHARACTERS = 200;
-/** The most scopes that a log line names. The receipt has all of them. */
+/** The maximum number of scopes that a log line names. The receipt has all of them. */
 const NAMED_SCOPES = 3;
 
 /** `refused`: the relay has refused a request. `failed`: an accepted purge has not been carried out. */

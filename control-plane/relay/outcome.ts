@@ -25,7 +25,6 @@ export type Outcome =
 /** The API's error codes that blame a request's scopes. */
 const OF_SCOPES: readonly string[] = ["host-not-allowed", "invalid-body", "too-many-scopes", "body-too-large"];
 
-/** Whether a value is an object with these members. */
 export const has = <Value = Record<string, unknown>>(
   json: unknown,
   ...members: readonly (string & keyof Value)[]
@@ -35,7 +34,7 @@ export const has = <Value = Record<string, unknown>>(
 export const foreignDetailOf = ({ status, diversion }: ApiReply): string =>
   diversion ? `${diversion.summary} ${diversion.advice}` : `the response (${status}) is not the control API's`;
 
-/** A problem's detail, with that of its first error. */
+/** The message of an API error response, followed by that of its first listed error. */
 export const detailOf = ({ detail, errors }: Problem): string =>
   [detail, ...(Array.isArray(errors) ? errors : []).slice(0, 1).map((error) => error?.detail)].join(": ");
 

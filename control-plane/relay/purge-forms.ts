@@ -16,11 +16,10 @@ export interface Purge {
 }
 
 export type Translation =
-  /** `ignored`: tags that no cached response can have. */
+  /** `ignored`: the request's invalid tags, which no cached response can have. */
   | { readonly kind: "purges"; readonly purges: readonly Purge[]; readonly ignored: readonly string[] }
   | { readonly kind: "refused"; readonly status: 400 | 403 | 405; readonly detail: string };
 
-/** The methods that the relay accepts. */
 export const PURGE_METHODS: readonly string[] = ["PURGE", "BAN", "PURGEKEYS", "PURGETAGS"];
 
 /** Headers with plain lists of tags. */

@@ -32,7 +32,7 @@ export interface RelayOptions {
   readonly endpoint: RelayEndpoint;
   /** The hosts that visitors use, if they were given. */
   readonly sites: readonly string[];
-  /** The local run's host, if `endpoint` is its API. */
+  /** The host at which visitors reach the local run, if the relay purges that. */
   readonly frontDoor?: string | undefined;
   /** The folder for the journal. */
   readonly state: string;
@@ -93,7 +93,7 @@ export async function startRelay(options: RelayOptions): Promise<RunningRelay> {
   if (verdict.kind !== "accepted") log({ kind: "warning", text: verdict.text });
   const stop = async (): Promise<void> => {
     await relay.stop();
-    // Only now may another relay take the address, and with it the journal.
+    // The address is released last: another relay could then take it, and would use the same journal.
     listener.close();
     log({ kind: "stopped", text: `${relay.unsent} unsent in ${file}` });
   };

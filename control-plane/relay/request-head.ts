@@ -10,9 +10,9 @@ export const RELAY_HEAD_BYTES = 64 * KiB;
 /** A request without content. */
 export interface RequestHead {
   readonly method: string;
-  /** Bytes outside ASCII are percent-encoded. */
+  /** The request target, with bytes outside ASCII percent-encoded. */
   readonly target: string;
-  /** By lower-case name. Repeated lines are joined with commas. */
+  /** The headers by lower-case name. Repeated lines are joined with commas. */
   readonly headers: ReadonlyMap<string, string>;
   readonly connection: "keep-alive" | "close";
 }
@@ -25,7 +25,7 @@ export type ReadHead =
 
 const REQUEST_LINE = /^([\w-]{1,32}) ([!-~\x80-\xff]+) HTTP\/1\.([01])$/;
 const HEADER_LINE = /^([!#$%&'*+.^`|~\w-]+):([\t -~\x80-\xff]*)$/;
-/** Some HTTP libraries send this as the chunked content of a request that has none. */
+/** An empty chunked body, which some HTTP libraries send with a request that has no content. */
 const LAST_CHUNK = "0\r\n\r\n";
 
 const unreadable = (detail: string): ReadHead => ({ kind: "unreadable", status: 400, detail });

@@ -16,7 +16,7 @@ import type { Backlog, Batch } from "./backlog.ts";
 import { type RelayLog, summaryOf } from "./log.ts";
 import { type Outcome, outcomeOf } from "./outcome.ts";
 
-/** The pause before each batch. The many requests of one edit then share a receipt. */
+/** The pause before each batch, so that the many requests from one edit on the site become one purge. */
 const GATHER_MILLIS = 100;
 
 const RATE = { burst: API_SCOPE_BURST, perSecond: API_SCOPES_PER_SECOND };
@@ -28,7 +28,7 @@ export interface SenderPorts {
   /** Called after purges have left the backlog. */
   readonly onProgress: () => void;
   readonly now: () => EpochMillis;
-  /** Resolves early once `signal` aborts. */
+  /** Sleeps for `millis`, or until `signal` aborts. */
   readonly pause: (millis: number) => Promise<void>;
   /** Stops the sender, and the request that is under way. */
   readonly signal: AbortSignal;
@@ -62,7 +62,7 @@ export class Sender {
 
   async #deliver(batch: Batch): Promise<void> {
     const { backlog, log, now, pause, signal } = this.#ports;
-    // A repetition with the same key is the same purge, in case only the response was lost.
+    // All retries of this batch share one idempotency key, so a lost response causes no second purge.
     const body = { ...bodyOf(batch), idempotencyKey: randomUUID() };
     const room = takeFrom(this.#bucket, RATE, now(), batch.length);
     if (room.kind === "refused") await pause(secondsUntil(room.bucket, RATE, batch.length) * 1000);
@@ -105,7 +105,8 @@ export class Sender {
   async #call(batch: Batch, body: PurgeRequest): Promise<{ outcome: Outcome; retryAfterMillis?: number }> {
     const { endpoint, signal } = this.#ports;
     const { fetch: request = fetch } = endpoint;
-    // `AbortSignal.any` would leave an entry in the long-lived signal for each call.
+    // Signals are combined by hand, because `AbortSignal.any` would leak an entry in the long-lived signal for each
+    // call.
     const call = new AbortController();
     const abort = (event: Event): void => call.abort((event.target as AbortSignal).reason);
     signal.addEventListener("abort", abort);

@@ -26,7 +26,7 @@ export const probeOf = (sites: readonly string[]): PurgeRequest => ({
   ...(sites.length > 0 && { prefixes: sites.map(wholeSite) }),
 });
 
-/** The verdict if the API has not responded, for this reason. */
+/** The result for a token that could not be checked, with the reason. */
 export const unchecked = (reason: string): TokenVerdict => ({
   kind: "unchecked",
   text: `The token could not be checked. The relay keeps purges until the API accepts them. Reason: ${reason}`,
