@@ -19,11 +19,10 @@ const DOWNLOAD_MILLIS = 600_000;
 const MICROMAMBA_MILLIS = 180_000;
 /** How many characters of micromamba's error are shown. The cause comes first, and the rest is general advice. */
 const CAUSE_LENGTH = 200;
-/** Node's own builds look here for the system's certificates. */
+/** The folder in which official Node builds look for the system's certificates. */
 const SYSTEM_CERTIFICATES = "/etc/ssl/certs";
-/** A lock that is untouched for this long has lost its holder, which touches it every second. */
+/** The download lock counts as abandoned after this long without an update. Its holder updates it every second. */
 const ABANDONED_MILLIS = 15_000;
-/** A tar archive consists of blocks of this size. */
 const BLOCK_BYTES = 512;
 
 const [release, integrity, target, spec, link] = process.argv.slice(2);
@@ -84,7 +83,10 @@ async function download(into) {
   return fs.readFileSync(join(into, fs.readdirSync(into)[0]));
 }
 
-/** A file of a tar archive. Each has a header block, with its name at byte 0 and its size in octal at byte 124. */
+/**
+ * Extracts a file from a tar archive. Each file has a header block, with its name at byte 0 and its size in octal at
+ * byte 124.
+ */
 function fileOf(archive, name) {
   for (let at = 0; archive[at] > 0; ) {
     const size = Number.parseInt(archive.toString("latin1", at + 124, at + 136), 8);

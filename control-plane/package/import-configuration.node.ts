@@ -11,7 +11,7 @@ import { moduleFile } from "./locations.node.ts";
 
 const ENTRY = pathToFileURL(moduleFile("config/schema.ts")).href;
 
-/** What a configuration that was copied from a clone imports instead of "meridian". */
+/** The import paths that a configuration copied from a clone uses instead of "meridian". */
 const IN_A_CLONE = ["./schema.ts", "./schema/schema.ts"];
 
 const find: ResolveHookSync = (specifier, context, next) => {

@@ -6,8 +6,9 @@ import { pathToFileURL } from "node:url";
 /** How long a busy machine may take to forward a signal. */
 const FORWARD_MILLIS = 1000;
 
-// The parent forwards every signal, because `kill PID` reaches only the parent. Ctrl-C reaches both processes, and so
-// arrives here twice. `up` would take the duplicate for a second Ctrl-C, and exit without its cleanup.
+// `ignore` absorbs duplicate signals. The parent forwards every signal, because `kill PID` reaches only the parent.
+// Ctrl-C reaches both processes, and so arrives here twice. `up` would take the duplicate for a second Ctrl-C, and exit
+// without its cleanup.
 const ignore = () => undefined;
 const [emit, kill, listeners] = [process.emit, process.kill, process.listeners].map((method) => method.bind(process));
 process.emit = (event, ...details) => {

@@ -66,7 +66,10 @@ const configurationFolder = join(folder, IS_CLONE ? "config" : "");
 
 /** The user's files. None of them need exist. */
 export const PROJECT = {
-  /** The clone, else the nearest folder that has a configuration or depends on Meridian, else the working folder. */
+  /**
+   * The project's folder: the clone, else the nearest folder that has a configuration or depends on Meridian, else the
+   * working folder.
+   */
   folder,
   configuration: configurationIn(configurationFolder) ?? join(configurationFolder, CONFIGURATION),
   state: join(folder, ".meridian"),
@@ -80,7 +83,7 @@ export const shown = (path: string): string => relative(folder, path).replaceAll
 /** The configuration's path for a message. */
 export const CONFIG_NAME: string = shown(PROJECT.configuration);
 
-/** Like `packageFile`, by a path that stays valid after an upgrade. */
+/** A file of the package, by a path that stays valid after an upgrade. */
 export const installedFile = (path: string): string => join(installedAt ?? PACKAGE, path);
 
 /**
