@@ -5,7 +5,7 @@ export async function sha256(text: string): Promise<string> {
   return hex(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text)));
 }
 
-/** Two lower-case digits for each byte. */
+/** Encodes bytes as lower-case hexadecimal. */
 export const hex = (data: ArrayBuffer): string =>
   Array.from(new Uint8Array(data), (byte) => byte.toString(16).padStart(2, "0")).join("");
 

@@ -34,7 +34,7 @@ function scramble(block: number): number {
   return Math.imul((product << 15) | (product >>> 17), 0x1b873593);
 }
 
-/** A name of 13 characters (about 60 bits) for a version of something: equal texts have equal names. */
+/** A hash of 13 characters (about 60 bits), for naming versions. */
 export const shortHash = (text: string): string =>
   hash32(text, 0x6d657269).toString(36).padStart(7, "0") +
   hash32(text, 0x6469616e).toString(36).padStart(7, "0").slice(-6);

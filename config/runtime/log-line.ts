@@ -11,14 +11,14 @@ export interface LogDetails {
   readonly [detail: string]: unknown;
 }
 
-/** The text of a line. `message` is the same for every occurrence. */
+/** Formats a log line as JSON. `message` must be a constant. */
 export function logLine(message: string, { thrown, ...details }: LogDetails = {}): string {
   const error =
     thrown === undefined ? {} : { error: String(thrown), ...(thrown instanceof Error && { stack: thrown.stack }) };
   return JSON.stringify({ message, ...details, ...error });
 }
 
-/** A line that `logLine` wrote; undefined for any other text of a runtime. */
+/** Parses a line that `logLine` wrote; undefined for any other output. */
 export function readLogLine(text: string): ({ readonly message: string } & LogDetails) | undefined {
   if (!text.startsWith('{"message":"')) return undefined;
   return parseJson(text) as { readonly message: string } | undefined;

@@ -17,7 +17,10 @@ const RATE = { burst: LOG_BURST, perSecond: LOG_LINES_PER_SECOND };
 /** The rate limit's state for each message. Messages are constants in the code, so the map stays small. */
 const said = new Map<string, { readonly bucket: Bucket; readonly omitted: number }>();
 
-/** Writes a line, or counts it in `omitted` of the next line with this message. */
+/**
+ * Writes a log line. Lines beyond the rate limit are dropped, and the next line with that message counts them in
+ * `omitted`.
+ */
 export function log(level: "error" | "warn", message: string, details: LogDetails = {}): void {
   const before = said.get(message);
   const { kind, bucket } = takeFrom(before?.bucket, RATE, epochMillis(Date.now()));

@@ -5,8 +5,8 @@
 import { ownCopy } from "./own-copy.ts";
 
 /**
- * The most texts that a memoized function caches: more names than a site's visitors send. At `MEMOIZED_CHARACTERS`
- * each, they fit in 100 KB.
+ * How many texts a memoized function caches: more than a site's header and cookie names. At `MEMOIZED_CHARACTERS` each,
+ * they fit in 100 KB.
  */
 export const MEMOIZED_TEXTS = 512;
 export const MEMOIZED_CHARACTERS = 64;

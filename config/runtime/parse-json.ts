@@ -1,6 +1,6 @@
 // Parses untrusted JSON without throwing, and checks its basic shape before a schema validates it.
 
-/** The value; undefined, which no JSON stands for, if the text is not JSON. */
+/** Parses JSON; undefined if it is invalid. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);

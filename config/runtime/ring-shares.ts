@@ -8,13 +8,13 @@ import { setLatest } from "./set-latest.ts";
 
 const SLOTS = 2 ** SLOT_BITS;
 /**
- * The most slot tables that are cached, at 64 KiB each: two rings for each region. The dashboard needs the same tables
- * whenever it draws.
+ * How many `SlotTable`s are cached, at 64 KiB each: enough for two rings per region. The dashboard needs them whenever
+ * it draws.
  */
 const MAX_TABLES = 24;
 
 interface SlotTable {
-  /** The shard that owns each slot. A ring has at most 256 shards, so a byte is enough. */
+  /** The owning shard of each hash slot. A ring has at most 256 shards, so a byte is enough. */
   readonly owners: Uint8Array;
   readonly shares: readonly number[];
 }

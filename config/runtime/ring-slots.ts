@@ -16,7 +16,7 @@ export const SLOT_BITS = 16;
  */
 export const ALGORITHM = 1;
 
-/** A shard's weight and seed for its scores. Shards of weight 0 have none. */
+/** A shard's inputs to rendezvous hashing. Shards of weight 0 have no `Lot`. */
 interface Lot {
   readonly shard: number;
   readonly weight: number;
@@ -29,7 +29,7 @@ export const lotsOf = (region: RegionId, weights: readonly number[]): Lot[] =>
     .map((weight, shard) => ({ shard, weight, seed: hash32(`${region} ${shard}`, ALGORITHM) }))
     .filter((lot) => lot.weight > 0);
 
-/** A number between 0 and 1, exclusive, determined by slot and shard. */
+/** A pseudo-random number between 0 and 1, exclusive, determined by hash slot and shard. */
 const uniform = (lot: Lot, slot: number): number => (mix32(mix32(slot + 1) ^ lot.seed) + 0.5) / 2 ** 32;
 
 /**
@@ -45,7 +45,7 @@ export function ownerOf(lots: readonly Lot[], slot: number): number {
   let owner = 0;
   let lowest = Number.POSITIVE_INFINITY;
   for (const lot of lots) {
-    // -ln(u) is at least 1 - u, which rules out most shards of a large ring without a logarithm.
+    // The score's -ln(u) is at least 1 - u, so this cheap bound rules out most shards without a logarithm.
     if ((1 - uniform(lot, slot)) / lot.weight >= lowest) continue;
     const drawn = drawnBy(lot, slot);
     if (drawn >= lowest) continue;

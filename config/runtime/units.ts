@@ -7,12 +7,10 @@ type Unit<Name extends string> = number & { readonly [unit]: Name };
 
 /** A length of time in seconds; may be fractional. */
 export type Seconds = Unit<"seconds">;
-/** A length of time in milliseconds. */
 export type Millis = Unit<"millis">;
 /** An instant: milliseconds since 1970-01-01T00:00:00Z by the local clock. */
 export type EpochMillis = Unit<"epoch-millis">;
 export type Bytes = Unit<"bytes">;
-/** A great-circle distance in kilometres. */
 export type Kilometres = Unit<"kilometres">;
 
 export const seconds = (value: number): Seconds => value as Seconds;

@@ -41,14 +41,10 @@ export interface VersionContent {
    * last changed. The rules of all other routes count as changed in this version.
    */
   readonly kept: Readonly<Record<string, VersionId>>;
-  /**
-   * The routes that bypass the cache, and for whose URLs no version since the deployment has stored anything. Absent:
-   * none is known.
-   */
+  /** The names of the bypass routes whose URLs no version since the deployment has cached. If absent, none is known. */
   readonly neverCached?: readonly string[];
 }
 
-/** Copies only the members of `VersionContent` from a larger object. */
 export const versionContent = ({ settings, kept, neverCached }: VersionContent): VersionContent => ({
   settings,
   kept,

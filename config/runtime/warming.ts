@@ -15,7 +15,7 @@ export interface WarmQuery {
   readonly region?: RegionId;
   /** The place of the client to imitate, as in `Meridian-From`: its country may be in the key. */
   readonly from?: string;
-  /** The id of a purge's receipt: older responses do not count as warm. */
+  /** The id of a purge. Responses from before that purge are fetched again. */
   readonly after?: string;
   /**
    * Set if the caller wants to read the body of a 200 response. The URL is then requested even if its route stores
@@ -23,8 +23,7 @@ export interface WarmQuery {
    */
   readonly keep?: true;
   /**
-   * Set by a refill: the response is stored only if it resembles the one that visitors got, with status 200 and this
-   * media type, if known.
+   * Set by a refill: the response is stored only if it has status 200 and the media type that visitors got, if known.
    */
   readonly like?: { readonly type?: string | undefined };
   /** The variant that visitors requested, as in `PopularUrl`. Only that variant is fetched, and only on `route`. */
@@ -43,8 +42,8 @@ export interface WarmOrder {
 
 export type Warmed =
   /**
-   * The URL got a response. Unless `content` is set, the body was read to its end. `stored` is absent if that depends
-   * on another request's fill.
+   * The URL got a response. Unless `content` is set, the body was read to its end. `stored` is absent if another
+   * request's fill decides whether the response is stored.
    */
   | {
       readonly kind: "answered";
@@ -56,7 +55,7 @@ export type Warmed =
       readonly cause?: string;
       /** The only Accept-Language that was warmed, if the URL varies by that header. */
       readonly onlyLanguage?: string;
-      /** Set if the query named no country, and visitors with a known country get a different cached response. */
+      /** Set if the `WarmQuery` named no country, but visitors from a known country get a different cached response. */
       readonly lacksCountry?: true;
       /**
        * Set if the response varies by a header that the query's `variant` does not cover, so visitors need another
@@ -69,7 +68,7 @@ export type Warmed =
       readonly originHosts?: readonly string[];
       readonly bytes: Bytes;
       readonly took: Millis;
-      /** With `keep`: the body, which the caller must begin to read. */
+      /** The body, if the `WarmQuery` has set `keep`. The caller must begin to read it. */
       readonly content?: Chunks;
     }
   /** The query is invalid; `parameter` names the member at fault. */
