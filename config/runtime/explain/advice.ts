@@ -24,10 +24,7 @@ export interface Advice {
   readonly pathCount: number;
   readonly finding: string;
   readonly steps: AdviceStep[];
-  /**
-   * The share of all observed requests that would become hits, 0 to 1. For a check, the share that misses for this
-   * reason.
-   */
+  /** The share of all observed requests that would become hits, 0 to 1. If `kind` is `check`, the share that misses. */
   readonly share: number;
   /**
    * Set if the real gain may be lower than `share`, for example because logged-in visitors were counted as guests, or
@@ -35,14 +32,15 @@ export interface Advice {
    */
   readonly isUpperBound?: boolean | undefined;
   /**
-   * Set if the advice keeps visitors from getting the guests' page by mistake. It gains no hits, and is listed first.
+   * Set if the advice keeps visitors whose cookie changes a page from getting the shared one. Such advice gains no
+   * hits, and is listed first.
    */
   readonly preventsWrongPages?: boolean | undefined;
   /** Set if the advice refreshes cached pages after an edit, instead of gaining hits. */
   readonly renewsPages?: boolean | undefined;
   /** The risk of following the advice. */
   readonly price?: string | undefined;
-  /** For a `check` of why the origin refuses fills: the headers that visitors sent and fills did not. */
+  /** In advice on an origin that refuses fills: the headers that visitors sent and fills did not. */
   readonly withheld?: string[] | undefined;
 }
 
@@ -58,19 +56,16 @@ export interface WithheldAdvice {
   readonly share: number;
 }
 
-/** One line that says which paths get no advice, and why. */
 export const withheldLine = ({ paths, pathCount, share, text }: WithheldAdvice): string =>
   `${someOf(paths.slice(0, HEADING_PATHS), pathCount)} (${Math.round(100 * share)} % of the requests): ${text}`;
 
-/** The most paths that a heading names. */
+/** The maximum number of paths in a heading of advice. */
 export const HEADING_PATHS = 3;
 
-/** The heading of a piece of advice: its paths, its route and the problem. */
 export function adviceHeading({ paths, pathCount, route, finding }: Advice): string {
   return `${someOf(paths.slice(0, HEADING_PATHS), pathCount)} (route ${route}): ${finding}`;
 }
 
-/** The gain and the risk of a piece of advice, as sentences. */
 export const gainAndRisk = (advice: Advice): readonly string[] => [
   gainOf(advice),
   ...(advice.price === undefined ? [] : [`Risk: ${advice.price}`]),
@@ -88,7 +83,7 @@ function gainOf({ kind, share, isUpperBound, preventsWrongPages, renewsPages }: 
     : `Gain: ${requests} become hits.`;
 }
 
-/** The lines below the heading. Lines to copy stand by themselves, indented. */
+/** The text below an advice's heading: its steps, gain and risk. */
 export const adviceBody = (advice: Advice): readonly string[] => [
   ...advice.steps.flatMap(({ text, lines }) => [text, ...lines.map((line) => `  ${line}`)]),
   ...gainAndRisk(advice),

@@ -243,7 +243,6 @@ export function explainCause(cause: string): CauseText {
   return error === undefined ? { text: cause.replaceAll("-", " ") } : { text: error[1], advice: error[2] };
 }
 
-/** Whether the remedy for a cause comes from the advisor. */
 export const isAdvised = (cause: string): boolean => CAUSES[cause]?.advice === SEE_THE_ADVISOR;
 
 /** A cause's advice, if that applies to every site; undefined if it depends on the advisor. */

@@ -21,7 +21,7 @@ const SIGN = "Sign the URL with npx meridian sign.";
 const CLIENT = "Correct the client.";
 const RANGES = "Check that the origin responds to requests with Range. Its own log may have the reason.";
 
-/** The remedy if Cloudflare challenges the requests of Durable Objects. */
+/** The remedy if Cloudflare's security rules challenge a shard's origin requests. */
 export const EXEMPT_FROM_CHALLENGE =
   "Exempt Meridian's origin requests from the rule that the zone's Security Events name (docs/reference/deploying.md).";
 
@@ -312,7 +312,6 @@ const ERRORS: ErrorTexts = {
   ...SEGMENT_ERRORS,
 };
 
-/** The entry for an error's code; undefined if there is none. */
 export function errorText(code: string): ErrorText | undefined {
   const name = /^segment-origin-\d+$/.test(code) ? SEGMENT_ORIGIN : code;
   return Object.hasOwn(ERRORS, name) ? ERRORS[name] : undefined;

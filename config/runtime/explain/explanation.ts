@@ -8,7 +8,6 @@ import type { Kilometres, Millis } from "../units.ts";
 import type { VersionContent, VersionId } from "../version.ts";
 
 export interface ExplainQuery {
-  /** The client's absolute URL. */
   readonly url: string;
   /** Where the client is, as in `Meridian-From`: a country, an address or `lat,long`. Absent: an unknown place. */
   readonly from?: string;
@@ -23,7 +22,7 @@ export interface ExplainQuery {
   readonly live?: boolean;
 }
 
-/** One region in the order in which regions are tried, and the reason for its rank. */
+/** A region that may serve the explained request, and the reason for its rank. */
 export interface ExplainedRegion {
   readonly region: RegionId;
   readonly distanceKm: Kilometres;
@@ -48,7 +47,6 @@ export interface ExcludedRegion {
 
 /** A purge that matches a stored response. Only each hub's latest purge of a scope is listed. */
 export interface MatchingPurge {
-  /** The id of the purge's receipt. */
   readonly id: string;
   /** The purged scope, such as `tag product-7` or `everything`. A folded purge shows the wider scope. */
   readonly scope: string;
@@ -103,7 +101,6 @@ export interface LiveRegion {
   readonly learned?: LearnedTraits | undefined;
   readonly next: {
     readonly outcome: NextOutcome;
-    /** The outcome in words. */
     readonly text: string;
     /** Why the origin would get the whole request (causes.ts). */
     readonly cause?: string;
@@ -112,7 +109,7 @@ export interface LiveRegion {
 
 /** Which cookies and headers change a URL's response, according to comparisons. Cookies are listed as `name=`. */
 export interface LearnedTraits {
-  /** Traits with which visitors get the shared response. */
+  /** Cookies and headers whose senders still get the shared response. */
   readonly harmless: readonly string[];
   /** Traits with which a visitor got a different response from the origin. */
   readonly suspect: readonly string[];
@@ -128,9 +125,8 @@ export type NotCopied = (typeof NOT_COPIED_BECAUSE)[number];
 export interface EdgeTier {
   readonly copies: boolean;
   readonly because?: NotCopied;
-  /** The longest time for which the edge serves a copy without contacting a shard. Only set with `copies`. */
+  /** The longest time for which the edge serves a copy without contacting a shard. Set only if `copies` is true. */
   readonly leaseSeconds?: number;
-  /** The edge's behaviour in words. */
   readonly text: string;
 }
 
@@ -146,7 +142,6 @@ export interface ReplicaChoice {
   readonly primary: string;
   /** Why the primary is used, as in `meridian-primary` of Cache-Status; absent if a replica is used. */
   readonly whyPrimary?: string | undefined;
-  /** The choice in words. */
   readonly text: string;
 }
 
@@ -168,8 +163,8 @@ export interface Explanation {
     readonly dataCentre?: string;
   };
   /**
-   * The edge's own response, because of the route's actions: then no region and no origin is contacted. `reason`: the
-   * code of a refusal, `redirect` or `preflight`.
+   * The response, if the route's actions make the edge respond without a region or an origin. `reason` is a refusal's
+   * error code, `redirect` or `preflight`.
    */
   readonly edgeAnswer?: { readonly status: number; readonly reason: string; readonly text: string };
   /** Whether the edge stores copies. Absent if the edge responds by itself, or if no region may serve the request. */
@@ -182,8 +177,8 @@ export interface Explanation {
   /** All other configured regions; absent if there are none. */
   readonly excluded?: readonly ExcludedRegion[];
   /**
-   * The owner of the key in the first region. Absent without a region, and if the request goes from the edge straight
-   * to the origin because no cache can serve it.
+   * The shard that owns the cache key in the first region tried. Absent if there is no region, or if the edge sends the
+   * request straight to the origin.
    */
   readonly shard?: {
     readonly region: RegionId;
@@ -207,7 +202,7 @@ export interface Explanation {
   readonly replicas?: ReplicaChoice;
   /** Path and query for the origin; absent unless the route rewrites them. */
   readonly originPath?: string;
-  /** For an image on a route with `images`: its width and format, or the `reason` for the original. */
+  /** For an image on a route with `images`: its width and format, or the `reason` why the original is served. */
   readonly image?: {
     readonly width?: number;
     readonly format?: string;
@@ -232,7 +227,7 @@ export interface Explanation {
   readonly varyWithheld?: readonly string[];
   /** What each region has stored now, in the order of `REGION_IDS`. Only if the query sets `live`. */
   readonly live?: readonly LiveRegion[];
-  /** The rules of the route that apply, as the configuration has them after defaults. */
+  /** The matching route's caching settings, with defaults filled in. */
   readonly rules: {
     readonly ttl: Readonly<Record<string, unknown>>;
     readonly key: Readonly<Record<string, unknown>>;

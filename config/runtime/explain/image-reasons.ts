@@ -30,12 +30,12 @@ export const IMAGE_REASONS = {
   unavailable: { text: "the origin or a shard has failed, or a deployment is adding or removing the setting" },
 } as const satisfies CauseTexts;
 
-/** Why a visitor gets the original. */
+/** Why a visitor gets the original image instead of a resized one. */
 export type ImageReason = keyof typeof IMAGE_REASONS;
 
 /** Reasons that need no warning: they are intended, cost visitors nothing, or end within seconds. */
 const HARMLESS: readonly ImageReason[] = ["not-asked", "not-smaller", "no-transform", "settling"];
 
-/** Whether a word is a reason that the site's owner should be warned of. */
+/** Whether `word` is a reason for serving the original image that deserves a warning. */
 export const isImageError = (word: string): word is ImageReason =>
   Object.hasOwn(IMAGE_REASONS, word) && !HARMLESS.includes(word as ImageReason);
