@@ -25,7 +25,7 @@ export function readAddressRecord(record: unknown): AddressRecord {
     isCountryCode,
   );
   const point = pointOf(objectOf(top.location)) ?? pointOf(top);
-  // The largest subdivision comes first.
+  // Records list subdivisions from the largest, such as a state, to the smallest.
   const region = objectOf(objectOf(top.subdivisions)[0]);
   return {
     country,

@@ -18,7 +18,6 @@ export function countryPlace(code: string): CountryPlace | undefined {
   return entry && { coordinates: { latitude: entry[0], longitude: entry[1] }, continent: entry[2] };
 }
 
-/** Every code that `countryPlace` knows. */
 export const countryCodes = (): string[] => Object.keys(PLACES);
 
 const PLACES: Readonly<Record<string, readonly [latitude: number, longitude: number, continent: Continent]>> = {

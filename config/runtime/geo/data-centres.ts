@@ -13,7 +13,7 @@ export interface DataCentre {
   readonly code: string;
   /** The coordinates of the airport that `code` names, rounded to a degree. */
   readonly place: Coordinates;
-  /** The time from a request to the start of a new object, for the regions in `TIMED`. */
+  /** The published time to create a Durable Object in each region, from this data centre. */
   readonly newObject: Readonly<Partial<Record<RegionId, Millis>>>;
 }
 
@@ -60,7 +60,10 @@ export function dataCentres(): ReadonlyMap<string, DataCentre> {
 /** The regions of the table's last six columns. */
 const TIMED = ["wnam", "enam", "weur", "eeur", "apac", "oc"] as const satisfies readonly RegionId[];
 
-/** Code, latitude, longitude, then the times. */
+/**
+ * For each data centre: its code, latitude, longitude, and the milliseconds to create a Durable Object in each region
+ * of `TIMED`.
+ */
 const TABLE = `
   AAE 37 8 839 404 117 178 968 1105, ABJ 5 -4 687 526 75 346 873 986, ABQ 35 -107 65 168 388 431 538 539
   ACC 6 0 748 610 114 478 984 1033, ADD 9 39 984 873 512 414 1032 1247, ADL -35 139 481 618 744 811 427 31

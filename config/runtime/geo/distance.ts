@@ -29,7 +29,7 @@ export function greatCircle(a: Coordinates, b: Coordinates): Kilometres {
   return kilometres(2 * EARTH_RADIUS * Math.asin(Math.min(1, Math.sqrt(haversine))));
 }
 
-/** A place as a point on the unit sphere: of two places, the nearer one has the greater scalar product with a third. */
+/** A place as a point on the unit sphere. Closer points have a greater scalar product. */
 export function onUnitSphere({ latitude, longitude }: Coordinates): readonly [x: number, y: number, z: number] {
   const radius = Math.cos(radians(latitude));
   return [radius * Math.cos(radians(longitude)), radius * Math.sin(radians(longitude)), Math.sin(radians(latitude))];

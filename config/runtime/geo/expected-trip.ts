@@ -8,7 +8,7 @@ import { type DataCentre, dataCentre } from "./data-centres.ts";
 import { roundTrip } from "./distance.ts";
 import { REGIONS, type RegionId } from "./regions.ts";
 
-/** The basis of a round trip: measured responses, published times, or the distance alone. */
+/** Where a round-trip time comes from: own measurements, the table in data-centres.ts, or the distance alone. */
 export type TripSource = "measured" | "published" | "distance";
 
 export interface Trip {
@@ -35,7 +35,6 @@ const HOSTS: Readonly<Partial<Record<RegionId, readonly string[]>>> = {
   "apac-se": ["SIN"],
 };
 
-/** The expected round trip between a data centre and a region. */
 export function expectedTrip(from: DataCentre, region: RegionId): Trip {
   const runsIn = REGIONS[region].runsIn ?? region;
   const hosts = (HOSTS[runsIn] ?? []).flatMap((code) => dataCentre(code)?.place ?? []);

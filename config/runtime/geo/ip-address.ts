@@ -7,12 +7,15 @@
 
 export interface IpAddress {
   readonly family: 4 | 6;
-  /** Dotted decimal, or IPv6 as in RFC 5952; an IPv4-mapped IPv6 address becomes the IPv4 address. */
+  /**
+   * The normalized address: dotted decimal, or IPv6 as in RFC 5952; an IPv4-mapped IPv6 address becomes the IPv4
+   * address.
+   */
   readonly text: string;
   /**
-   * The address to look up: this one, or the IPv4 address inside a 6to4 or NAT64 address. Undefined for addresses
-   * without a place: private, shared, loopback, link-local, multicast, unspecified and reserved ones. Documentation
-   * addresses are accepted, so that examples work.
+   * The address to look up in a geolocation database: `text`, or the IPv4 address inside a 6to4 or NAT64 address.
+   * Undefined for addresses without a place: private, shared, loopback, link-local, multicast, unspecified and reserved
+   * ones. Documentation addresses are accepted, so that examples work.
    */
   readonly lookup: string | undefined;
 }
@@ -88,7 +91,10 @@ const embedded = (groups: readonly number[], at: number): Octets => {
   return [high >> 8, high & 255, low >> 8, low & 255];
 };
 
-/** Lower case, no leading zeros, and "::" for the longest run of at least two zero groups (the first of equals). */
+/**
+ * Formats an IPv6 address: lower case, no leading zeros, and "::" for the longest run of at least two zero groups (the
+ * first of equals).
+ */
 function normalizeIpv6(groups: readonly number[]): string {
   let best = { start: 0, length: 1 };
   for (let start = 0; start < 8; start++) {

@@ -10,7 +10,7 @@ import { parseIpAddress } from "./ip-address.ts";
 interface IpNetwork {
   readonly family: 4 | 6;
   readonly groups: readonly number[];
-  /** 0 to 32 for IPv4, 0 to 128 for IPv6. */
+  /** The prefix length: 0 to 32 for IPv4, 0 to 128 for IPv6. */
   readonly bits: number;
 }
 
@@ -50,7 +50,7 @@ type Range = readonly [first: string, last: string];
 
 /** A list of networks, which is searched by bisection. */
 class NetworkSet {
-  /** Sorted and disjoint. */
+  /** The networks' address ranges, sorted and disjoint. */
   readonly #ranges: Range[] = [];
 
   /** Throws if a network is invalid. */
@@ -65,7 +65,7 @@ class NetworkSet {
     }
   }
 
-  /** Whether a network contains a normalized address (`parseIpAddress(...).text`). */
+  /** Whether the set contains a normalized address (`parseIpAddress(...).text`). */
   has(address: string): boolean {
     const key = String.fromCharCode(address.includes(":") ? 6 : 4, ...groupsOf(address));
     return this.#contains([key, key]);
@@ -92,7 +92,7 @@ export type { NetworkSet };
 
 /**
  * The `NetworkSet` for a list in the configuration. It is built once for each list, so all routes share the set for the
- * site's list. The annotation lets the dashboard's bundle drop this unused code.
+ * site's list. The purity annotation keeps it out of the dashboard's bundle.
  */
 export const networkSet: (networks: readonly string[]) => NetworkSet = /* @__PURE__ */ memoizedFor(
   (networks) => new NetworkSet(networks),
@@ -115,10 +115,7 @@ export function clientNetwork(address: string): string {
   return `${normalize(6, [...groupsOf(address).slice(0, 4), 0, 0, 0, 0])}/64`;
 }
 
-/**
- * The network that an address belongs to, too large to name a client: the /24 of an IPv4 address, or the /48 of an IPv6
- * address.
- */
+/** Anonymizes an address to its network: the /24 for IPv4, or the /48 for IPv6. */
 export function networkOf(address: string): string {
   if (!address.includes(":")) return `${address.slice(0, address.lastIndexOf("."))}.0/24`;
   const [a = 0, b = 0, c = 0] = groupsOf(address);
@@ -129,7 +126,7 @@ export function networkOf(address: string): string {
 const maskOf = (bits: number, index: number): number =>
   (0xffff << (16 - Math.max(0, Math.min(16, bits - index * 16)))) & 0xffff;
 
-/** Two groups for an IPv4 address, eight for an IPv6 address. */
+/** Splits an address into 16-bit groups: two for IPv4, eight for IPv6. */
 function groupsOf(address: string): number[] {
   if (!address.includes(":")) {
     const [a = 0, b = 0, c = 0, d = 0] = address.split(".").map(Number);

@@ -4,10 +4,7 @@
 import { parseIpAddress } from "./ip-address.ts";
 import type { Coordinates } from "./regions.ts";
 
-/**
- * A country code (two capital letters, not necessarily an existing one), an address, a point, or why the value is none
- * of these.
- */
+/** A parsed `Meridian-From`: a two-letter country code (which need not exist), an address, coordinates, or an error. */
 export type MeridianFrom =
   | { readonly kind: "country"; readonly country: string }
   | { readonly kind: "address"; readonly address: string }
@@ -17,7 +14,10 @@ export type MeridianFrom =
 const NUMBER = String.raw`([+-]?\d{1,3}(?:\.\d{1,15})?)`;
 const POINT = new RegExp(String.raw`^${NUMBER}\s*,\s*${NUMBER}(?:\s+([A-Za-z]{2}))?$`);
 
-/** Parses `JP`, `203.0.113.7`, `2001:db8::1` or `35.68,139.69` (latitude, longitude), which a country may follow. */
+/**
+ * Parses `JP`, `203.0.113.7`, `2001:db8::1` or `35.68,139.69` (latitude, longitude). A country code may follow the
+ * coordinates.
+ */
 export function parseMeridianFrom(value: string): MeridianFrom {
   const text = value.trim();
   if (/^[a-z]{2}$/i.test(text)) return { kind: "country", country: text.toUpperCase() };

@@ -12,13 +12,15 @@ import type { Coordinates } from "./regions.ts";
 export interface WorldOutline {
   /** The `d` of an SVG path: x to the right, y downward, in whole units. */
   readonly path: string;
-  /** Where `place` lies in the drawing. */
   readonly project: (place: Coordinates) => readonly [x: number, y: number];
-  /** What a page needs to project by itself: `x = translate[0] + scale * rawX`, `y = translate[1] - scale * rawY`. */
+  /**
+   * The projection's parameters, so that a browser can place points itself: `x = translate[0] + scale * rawX`, `y =
+   * translate[1] - scale * rawY`, from raw Equal Earth coordinates.
+   */
   readonly frame: { readonly scale: number; readonly translate: readonly [number, number] };
 }
 
-/** Land south of this is Antarctica: polygons that lie wholly below it are not drawn. */
+/** Polygons wholly south of this latitude are Antarctica, and are not drawn. */
 const ANTARCTIC_LATITUDE = -60;
 /** The least distance between two drawn points, in units of the drawing. That is about two pixels on the dashboard. */
 const MIN_STEP = 3;
@@ -67,7 +69,7 @@ function inSteps(path: string): string {
   });
 }
 
-/** A polygon without the points that lie too close to the one before to be seen. */
+/** Drops a polygon's points that are closer than `MIN_STEP` to the previous one. */
 function thinned(points: readonly number[][]): number[][] {
   const visible = points.slice(0, 1);
   for (const [x = 0, y = 0] of points) {
