@@ -2,7 +2,7 @@
 // request, and `meridian doctor` to see a site as visitors do. A browser's Accept depends on what it will do with the
 // response: the request's destination (Fetch standard, section 2.2.5).
 
-/** As in `Sec-Fetch-Dest`. */
+/** What a browser uses a response for, as in `Sec-Fetch-Dest`. */
 export type Destination = "document" | "image" | "style" | "script" | "font" | "empty";
 
 /**

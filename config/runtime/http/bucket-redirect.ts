@@ -10,20 +10,23 @@ export interface BucketRedirect {
   readonly region: string | undefined;
 }
 
-/** The name of a bucket's region. */
 export const BUCKET_REGION = /^[a-z0-9-]{1,64}$/;
 
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 const REGION_IN_HOST = /^https?:\/\/[^/]*\bs3[.-]([a-z]{2}(?:-[a-z]+){1,2}-\d)\./;
 
-/** The redirect in a response of a bucket that is configured with the region `configured`; undefined if it has none. */
+/**
+ * Detects an S3 response which says that the request went to the wrong address or region. `configured` is the region in
+ * the origin's settings.
+ */
 export function bucketRedirect(
   status: number,
   headers: ReadableHeaders,
   configured: string,
 ): BucketRedirect | undefined {
   const location = headers.get("location") ?? "";
-  // The request had no query, so a `Location` with one is a presigned URL, which is meant for the visitor.
+  // The request to the bucket had no query, so a `Location` with one is a presigned URL, which is meant for the
+  // visitor.
   if (location.includes("?")) return undefined;
   const named = headers.get("x-amz-bucket-region") ?? REGION_IN_HOST.exec(location)?.[1] ?? "";
   const region = BUCKET_REGION.test(named) ? named : undefined;

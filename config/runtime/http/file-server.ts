@@ -9,7 +9,8 @@ import type { ReadableHeaders } from "./sign-of-cache.ts";
 export function isFromFileServer(headers: ReadableHeaders): boolean {
   const modifiedAt = Date.parse(headers.get("last-modified") ?? "");
   if (Number.isNaN(modifiedAt)) return false;
-  // `Accept-Ranges` is not enough: servers omit it when they compress, and a bucket's website endpoint never sends it.
+  // `Accept-Ranges` alone would miss files: servers omit it when they compress, and a bucket's website endpoint never
+  // sends it.
   return (
     headers.get("accept-ranges") === "bytes" ||
     hasTime(headers.get("etag") ?? "", modifiedAt) ||

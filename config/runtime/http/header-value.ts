@@ -10,5 +10,5 @@ const CONTROL = /[\x00-\x08\x0a-\x1f\x7f]/;
 /** Whether a value has a control character other than a tab. */
 export const hasControl = (value: string): boolean => CONTROL.test(value);
 
-/** The value with a space for each control character. */
+/** Replaces each control character by a space. */
 export const withoutControls = (value: string): string => (hasControl(value) ? value.split(CONTROL).join(" ") : value);

@@ -22,7 +22,10 @@ import { USER_AGENT } from "./user-agent.ts";
 export interface TokenIssuer {
   /** The exact `iss` claim. */
   readonly issuer: string;
-  /** What `aud` must contain. Without it, the caller must find the token's recipient in its claims. */
+  /**
+   * The value that a token's `aud` must contain. If absent, the caller must check the token's recipient by other
+   * claims.
+   */
   readonly audience?: string | undefined;
   /** The URL of the issuer's key set. */
   readonly keys: string;
@@ -64,7 +67,7 @@ export const TOKEN_LIMITS = {
   keysPauseMillis: 30_000,
   /** The rate limit on fetching keys because of an unknown key id, which any client can make up. */
   unknownKeyFetches: { burst: 3, perSecond: 0.2 },
-  /** How often a request checks whether another one has fetched the keys: they cannot notify each other. */
+  /** How often a request polls for keys that another request is fetching. Requests cannot notify each other. */
   keysPollMillis: 25,
   keysTimeoutMillis: 5_000,
   /** The largest key set. A real one has a few keys of about a kilobyte each. */
@@ -74,7 +77,7 @@ export const TOKEN_LIMITS = {
 interface Known {
   keys?: { readonly set: LocalJWKSet; readonly fetchedAt: number };
   triedAt: number;
-  /** The state of the fetch that began at `triedAt`. */
+  /** The state of the latest fetch of the issuer's keys. */
   fetch?: "pending" | "done" | "failed";
   unknownKeyFetches?: Bucket;
 }
@@ -136,16 +139,19 @@ export class TokenChecker {
     }
   }
 
-  /** Whether another request is fetching the keys. A request whose client has left may never report the end. */
+  /**
+   * Whether another request is fetching the issuer's keys. An overdue fetch does not count: its request may have been
+   * cancelled.
+   */
   #isFetching({ fetch, triedAt }: Known): boolean {
     return fetch === "pending" && Math.abs(this.#now() - triedAt) < TOKEN_LIMITS.keysTimeoutMillis;
   }
 
-  /** The keys, fetched again if they are stale. Undefined if there are none. */
+  /** The issuer's keys, fetched again if they are stale. Undefined if there are none. */
   async #keysOf(url: string, known: Known): Promise<LocalJWKSet | undefined> {
     const now = this.#now();
     const age = now - (known.keys?.fetchedAt ?? Number.NEGATIVE_INFINITY);
-    // Without usable keys, each request fetches them.
+    // Without usable keys, every request may fetch them, regardless of `keysPauseMillis`.
     const mayFetch = age >= TOKEN_LIMITS.keysUsedMillis || now - known.triedAt >= TOKEN_LIMITS.keysPauseMillis;
     if (age >= TOKEN_LIMITS.keysFreshMillis && mayFetch) await this.#fetch(url, known);
     const { keys } = known;
@@ -153,8 +159,8 @@ export class TokenChecker {
   }
 
   /**
-   * Newer keys than `old`, from one fetch for all waiting requests; `old` itself if there have been too many fetches.
-   * Undefined if the issuer cannot be reached.
+   * Fetches newer keys than `old`, once for all waiting requests. Returns `old` if the rate limit forbids a fetch, and
+   * undefined if the issuer cannot be reached.
    */
   async #keysAfter(old: LocalJWKSet | undefined, url: string, known: Known): Promise<LocalJWKSet | undefined> {
     const { keysPollMillis, keysTimeoutMillis, unknownKeyFetches } = TOKEN_LIMITS;

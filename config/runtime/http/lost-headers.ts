@@ -49,7 +49,8 @@ function lostControl(headers: ReadableHeaders): string | undefined {
 }
 
 /**
- * The warning about a header that Cloudflare would hide, without final full stops. `finding` follows the origin's name.
+ * The warning about a header that Cloudflare would hide, without final full stops. `finding` is printed after the
+ * origin's name.
  */
 export function lossText({ kind, example }: HeaderLoss): { readonly finding: string; readonly advice: string } {
   // The example comes from the origin, so make it safe for a terminal.

@@ -4,19 +4,21 @@
 
 const MARK = "~meridian";
 /**
- * Matches a marked tag, also without `W/` or quotes: some clients remove `W/` for `If-Match`, and some servers send no
- * quotes.
+ * Matches an ETag that ends in `~meridian`, also without `W/` or quotes: some clients remove `W/` for `If-Match`, and
+ * some servers send no quotes.
  */
 const MARKED = new RegExp(`^(?:[Ww]/)?(.*)${MARK}("?)$`);
-/** A tag in a list, or in the brackets of WebDAV's `If` (RFC 4918 section 10.4). */
+/** Matches an ETag in a list, or in the brackets of WebDAV's `If` (RFC 4918 section 10.4). */
 const TAG = /(?:[Ww]\/)?"[^"]*"|[^\s,[\]]+/g;
 
-/** Marks a strong tag and leaves it strong, for a body whose encoding may still change. Idempotent. */
+/**
+ * Appends `~meridian` to a strong ETag and leaves it strong, for a body whose encoding may still change. Idempotent.
+ */
 export const markedStrong = (tag: string): string => unmarked(tag).replace(/"?$/, `${MARK}$&`);
 
-/** Marks a strong tag for a body whose encoding has changed. */
+/** The ETag for a re-encoded body: `"v1"` becomes `W/"v1~meridian"`. */
 export const marked = (tag: string): string => `W/${markedStrong(tag)}`;
 
-/** A header's value with the origin's tags in place of marked ones. All else stays as it is written. */
+/** Restores the origin's ETags in a header's value: `W/"v1~meridian"` becomes `"v1"`. */
 export const unmarked = (value: string): string =>
   value.includes(MARK) ? value.replace(TAG, (tag) => tag.replace(MARKED, "$1$2")) : value;

@@ -5,7 +5,7 @@
 /** Whether a method requests a purge, as `PURGE`, `PURGEKEYS`, `SOFTPURGE`, `BAN` and `URIBAN` do. */
 export const isPurgeMethod = (method: string): boolean => /^[A-Z-]{0,8}(?:PURGE|BAN)[A-Z-]{0,8}$/.test(method);
 
-/** The error code for a purge that was sent to the site's address, and its cause in `top`. */
+/** The error code for a `PURGE` or `BAN` that was sent to the site instead of the control API. */
 export const PURGE_NOT_HERE = "purge-not-here";
 
 export const RELAY_ADVICE =

@@ -34,8 +34,8 @@ export function signOfCache(headers: ReadableHeaders): string | undefined {
 }
 
 /**
- * The parameters of each member of `Cache-Status` (RFC 9211 section 2). Strings are emptied: they may contain any
- * delimiter.
+ * The parameters of each member of `Cache-Status` (RFC 9211 section 2). Quoted strings are emptied first, because they
+ * may contain any delimiter.
  */
 const membersOf = (value: string): readonly ReadonlySet<string>[] =>
   value

@@ -10,7 +10,7 @@ import { listOf } from "./structured.ts";
 export const TAG_HEADERS: ReadonlyMap<string, (value: string) => string[]> = new Map([
   ["cache-tag", (value: string) => value.split(",")],
   ["edge-cache-tag", (value: string) => value.split(",")],
-  // Several lines were joined with commas, which no key contains.
+  // Also split at commas, which join repeated header lines.
   ["surrogate-key", (value: string) => value.split(/[ ,]/)],
   ["cache-groups", groupsIn],
 ]);
@@ -32,7 +32,9 @@ export function tagsIn(headers: ReadableHeaders): string[] {
 /** Whether a text is a valid tag: visible ASCII without commas, as in the control API. */
 const isTag = (text: string): boolean => text.length <= LIMITS.tagCharacters && /^[\x21-\x2b\x2d-\x7e]+$/.test(text);
 
-/** The strings of a list. Other members, and lists that do not parse, are ignored (RFC 9875 section 2). */
+/**
+ * The strings in a `Cache-Groups` header. Other members, and lists that do not parse, are ignored (RFC 9875 section 2).
+ */
 export function groupsIn(value: string | undefined): string[] {
   if (value === undefined) return [];
   return (listOf(value) ?? []).flatMap(([member]) => (typeof member === "string" ? [member] : []));

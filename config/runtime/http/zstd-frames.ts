@@ -46,7 +46,7 @@ export class ZstdFrames {
   #field: { length: number; read: number; value: number } = { length: 0, read: 0, value: 0 };
   #isWhole = false;
 
-  /** Whether the pieces so far end with the end of a frame. */
+  /** Whether the chunks so far end exactly at a frame's end. */
   get isWhole(): boolean {
     return this.#isWhole;
   }
@@ -81,7 +81,8 @@ export class ZstdFrames {
 }
 
 /**
- * The bytes that end a frame without a checksum: an empty last block. If `written` is 0, a frame header precedes it.
+ * The bytes that end a frame without a checksum: an empty last block. If no bytes have been `written` yet, a frame
+ * header comes first.
  */
 export const endOfFrame = (written: number): Uint8Array =>
   Uint8Array.of(...(written === 0 ? [0x28, 0xb5, 0x2f, 0xfd, 0x20, 0] : []), 1, 0, 0);
