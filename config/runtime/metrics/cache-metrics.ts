@@ -23,7 +23,6 @@ const ALL: readonly string[] = Object.values(CACHE_METRICS).flatMap((names) => O
 
 const nameOf = (key: string): string => key.split("|", 1)[0] ?? "";
 
-/** Whether a series belongs to one of `CACHE_METRICS`. */
 export const isCacheSeries = (key: string): boolean => ALL.includes(nameOf(key));
 
 const NEWER_METRICS: readonly string[] = [

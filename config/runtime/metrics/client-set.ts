@@ -11,12 +11,11 @@ const AGENT_BITS = 14;
 /** A set of clients as a bit mask. Nodes exchange and store the sets, so the bits must keep their meaning. */
 export type ClientSet = number;
 
-/** The set of one client. */
+/** A `ClientSet` with just this client. */
 export const clientSetOf = (address = "", agent = ""): ClientSet =>
   (1 << (hash32(clientNetwork(address)) % ADDRESS_BITS)) | (1 << (ADDRESS_BITS + (hash32(agent) % AGENT_BITS)));
 
-/** A set without its User-Agents, which a robot may change with each request. */
+/** Keeps only a set's address bits, because a robot may change its User-Agent with each request. */
 export const addressesIn = (clients: ClientSet): ClientSet => clients % 2 ** ADDRESS_BITS;
 
-/** Whether a set has exactly one address. */
 export const hasOneAddress = (clients: ClientSet): boolean => Number.isInteger(Math.log2(addressesIn(clients)));

@@ -28,26 +28,29 @@ import { mergeTops, type Tops, takeTops } from "./tops.ts";
 import { RecentResponses, type TracedResponse } from "./traced-response.ts";
 
 /**
- * The most records of an edge's responses that wait for a push, for each kind (5xx, 4xx, others). Together they add 20
- * KB to a push.
+ * How many records of responses an edge buffers for the meter, for each of 5xx, 4xx and others. Together they take 20
+ * KB.
  */
 export const MAX_PENDING_RESPONSES = 16;
 /** The longest value of a label. Names in the configuration are shorter. */
 export const METRIC_LABEL_CHARACTERS = 64;
-/** The most series in one push. That covers the routes and outcomes that nine regions have in practice. */
+/** The maximum number of series in one message to a meter: enough for the routes and outcomes of nine regions. */
 export const MAX_PUSHED_SERIES = 1_024;
-/** The most edges for which a shard's isolate remembers the last push. The least recent is forgotten first. */
+/**
+ * For how many edges a shard's isolate remembers the last counts received, to detect repeats. The least recent is
+ * forgotten first.
+ */
 const TRACKED_SOURCES = 4_096;
-/** The limits on the popular URLs that wait for a push. All of them fit into one push to a meter. */
+/** Limits on the popular URLs that an isolate buffers. All fit into one message to a meter. */
 const PENDING_POPULAR = { urls: 1_000, characters: 96 * KiB };
 /**
- * The characters of popular URLs that a push may carry, per series of its limit. With a limit of twelve series, the
- * longest URL fits.
+ * A message of counts may carry this many characters of popular URLs for each series that it has room for. With twelve
+ * series, the longest URL fits.
  */
 const POPULAR_CHARACTERS_PER_SERIES = 200;
 /**
- * The countries that a push may carry, per series of its limit. An edge's limit of twelve gives 48, which add 3 KB to a
- * header. It rarely sees that many in a second.
+ * A message of counts may carry this many countries for each series that it has room for. An edge's twelve series give
+ * 48 countries (3 KB), more than it usually sees in a second.
  */
 const COUNTRIES_PER_SERIES = 4;
 
@@ -68,14 +71,17 @@ export interface Measurements {
 }
 
 /**
- * One push of an isolate. `source` identifies the isolate, `sequence` numbers its pushes from 1, to all recipients
- * together.
+ * A *push*: one message with an isolate's new counts. `source` identifies the isolate, `sequence` numbers its pushes
+ * from 1, to all recipients together.
  */
 export interface MeterPush extends PushId {
   readonly v: 1;
   readonly region: RegionId;
   readonly deltas: Measurements;
-  /** Series that an older meter does not know. It ignores them here, whereas in `deltas` they would fire an alert. */
+  /**
+   * Series that meters of older releases do not know. Such meters ignore this member, but would fire an alert for
+   * unknown series in `deltas`.
+   */
   readonly newerDeltas?: Pick<Measurements, "counters" | "gauges">;
   readonly tops?: Tops;
   readonly countries?: Countries;
@@ -83,11 +89,11 @@ export interface MeterPush extends PushId {
   readonly popular?: readonly PopularUrl[];
   /** Records of the responses that edges sent without a shard. */
   readonly responses?: readonly TracedResponse[];
-  /** The number of the shard that sends the push, so that the meter can collect its later counts. */
+  /** The index of the sending shard, so that the meter can poll it for later counts. */
   readonly shard?: number;
 }
 
-/** All series of a push. */
+/** Merges a message's `deltas` and `newerDeltas`. */
 export function deltasOf({ deltas, newerDeltas }: MeterPush): Measurements {
   if (newerDeltas === undefined) return deltas;
   return {
@@ -115,7 +121,6 @@ export interface MeterAcknowledgement {
 
 /** Traffic in one span of time, for a chart. */
 export interface MeterSample {
-  /** When the span began. */
   readonly at: EpochMillis;
   readonly requests: number;
   /** Cacheable requests, and the hits among them. */
@@ -127,7 +132,7 @@ export interface MeterSample {
   readonly originRequests: number;
   /** The bytes received from origins. Absent if no origin has responded, and in samples of releases up to 0.20.0. */
   readonly originBytes?: number;
-  /** Origin requests that failed. This count and those below are absent instead of 0. */
+  /** Origin requests that failed. Like the following counts, it is absent instead of 0. */
   readonly originFailures?: number;
   /** Requests that got 4xx, ours or the origin's. */
   readonly clientErrors?: number;
@@ -136,15 +141,18 @@ export interface MeterSample {
   /** Responses that `clientBytes` and `originBytes` leave out, because their size is unknown. */
   readonly clientUnsized?: number;
   readonly originUnsized?: number;
-  /** Requests for pages and for files, and their hits. */
+  /** Requests for HTML pages. `files` counts those for static files. */
   readonly pages?: number;
   readonly pageHits?: number;
   readonly files?: number;
   readonly fileHits?: number;
-  /** Of the requests for pages and for files, those that the hit ratio excludes. */
+  /** The requests for pages that the hit ratio excludes, such as blocked ones. */
   readonly excludedPages?: number;
   readonly excludedFiles?: number;
-  /** The pages served from the cache (`stored`) and from origins (`fetched`), and their total times to first byte. */
+  /**
+   * The number of pages served from the cache. `fetchedPages` came from origins. The `...Seconds` members sum their
+   * times to first byte.
+   */
   readonly storedPages?: number;
   readonly storedPageSeconds?: number;
   readonly fetchedPages?: number;
@@ -160,13 +168,16 @@ export interface MeterSample {
 /** How long a region's visitors waited for the pages of one origin (control-plane/meter/page-waits.ts). */
 export interface PageWaits {
   readonly origin: string;
-  /** The latest spans with pages, oldest first. */
+  /** The waiting times of the last minute, in spans of ten seconds, oldest first. */
   readonly recent: readonly { readonly at: EpochMillis; readonly times: Distribution }[];
-  /** The running mean of the waits, its weight in pages, and when it was last updated. */
+  /** The running mean of the waiting times, how many pages it stands for, and its last update. */
   readonly usual: { readonly meanMillis: number; readonly pages: number; readonly at: EpochMillis };
 }
 
-/** Requests that a region's limiters held back, and the sum of their waits (control-plane/meter/held-requests.ts). */
+/**
+ * Requests that queued for one origin within ten seconds, and the sum of their waits
+ * (control-plane/meter/held-requests.ts).
+ */
 export interface HeldSpan {
   readonly at: EpochMillis;
   readonly origin: string;
@@ -239,18 +250,18 @@ export function bucketOf(seconds: number): number {
 export class Counters {
   readonly #source: string;
   readonly region: RegionId;
-  /** The most requested URLs, tags and routes since the last push. */
+  /** The most requested URLs, tags and routes that have yet to be sent. */
   readonly tops: Tops = {};
   readonly countries = new Map<string, CountryCounts>();
   readonly popular = new PopularUrls(PENDING_POPULAR);
-  /** Records of an edge's responses, which travel with the next push. They do not trigger a push themselves. */
+  /** Records of an edge's responses. They are sent along with the next counts, but trigger no message themselves. */
   readonly responses = RecentResponses.byStatus(MAX_PENDING_RESPONSES);
   readonly #counters = new Map<SeriesKey, number>();
   readonly #distributions = new Map<SeriesKey, { readonly buckets: number[]; sum: number }>();
   readonly #gauges = new Map<SeriesKey, number>();
   #sequence = 0;
   #unacknowledged: { readonly push: MeterPush; readonly to: Recipient } | undefined;
-  /** For each edge, the number of its last push that was added. */
+  /** For each edge, the sequence number of its last message that was counted. */
   readonly #added = new Map<string, number>();
 
   constructor(source: string, region: RegionId) {
@@ -288,12 +299,12 @@ export class Counters {
     if (this.#gauges.has(key) || this.#admits()) this.#gauges.set(key, value);
   }
 
-  /** How many more series the next push can take. */
+  /** How many more series fit into the next message to the meter. */
   get room(): number {
     return MAX_PUSHED_SERIES - this.#counters.size - this.#distributions.size - this.#gauges.size;
   }
 
-  /** Whether a push is due. */
+  /** Whether there are counts to send. */
   get dirty(): boolean {
     const series = this.#counters.size + this.#distributions.size + this.#gauges.size;
     const hasNames = this.countries.size > 0 || Object.values(this.tops).some((names) => Object.keys(names).length > 0);
@@ -301,17 +312,17 @@ export class Counters {
   }
 
   /**
-   * Returns the next push for `to`; confirm its delivery with `acknowledge`. An unacknowledged push is repeated
-   * unchanged. A new push has at most `max` series, and a third as many responses and names in each list of `tops`.
-   * Returns undefined if there is nothing to send, or if an unacknowledged push went to another recipient, which alone
-   * can recognize a repeat.
+   * Returns the next message of counts (a *push*) for `to`; confirm its delivery with `acknowledge`. An unacknowledged
+   * push is repeated unchanged. A new push has at most `max` series, and `max / 3` responses and names per list of
+   * `tops`. Returns undefined if there is nothing to send, or if an unacknowledged push went to another recipient,
+   * which alone can recognize a repeat.
    */
   takeDeltas(to: Recipient = "meter", max: number = MAX_PUSHED_SERIES + 1): MeterPush | undefined {
     if (this.#unacknowledged !== undefined)
       return this.#unacknowledged.to === to ? this.#unacknowledged.push : undefined;
     if (!this.dirty) return undefined;
     this.#sequence += 1;
-    // A busy edge always has more counters than fit, so some room is reserved for its histograms.
+    // A busy edge always has more counters than fit into a message, so some room is reserved for its histograms.
     const counters = taken(this.#counters, max - Math.min(this.#distributions.size, Math.floor(max / 3)));
     const distributions = taken(this.#distributions, max - counters.length);
     const gauges = taken(this.#gauges, max - counters.length - distributions.length);
@@ -342,7 +353,7 @@ export class Counters {
     return push;
   }
 
-  /** The recipient of the unacknowledged push. No other recipient gets counts until that push is acknowledged. */
+  /** The recipient of the message that awaits acknowledgement. Until then, no other recipient gets counts. */
   get recipient(): Recipient | undefined {
     return this.#unacknowledged?.to;
   }
@@ -355,8 +366,8 @@ export class Counters {
   }
 
   /**
-   * Adds an edge's push, unless it was added before. The record of added pushes is lost with the isolate, like the
-   * counts themselves.
+   * Adds the counts in an edge's message, unless it is a repeat. The sequence numbers that detect repeats are lost with
+   * the isolate, like the counts.
    */
   add(push: MeterPush): void {
     const { source, sequence, tops = {}, countries = {}, popular = [], responses = [] } = push;
@@ -390,10 +401,8 @@ export class Counters {
   }
 }
 
-/** Whether a series travels in `newerDeltas`. */
 const isNewer = ([key]: [SeriesKey, number]): boolean => isUnknownToOlderMeters(key);
 
-/** Takes the first `max` entries out of a map. */
 function taken<Value>(map: Map<SeriesKey, Value>, max: number): [SeriesKey, Value][] {
   const entries = [...map].slice(0, max);
   for (const [key] of entries) map.delete(key);

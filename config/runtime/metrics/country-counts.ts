@@ -1,5 +1,5 @@
-// Requests by their visitors' country. The counts travel with a push that is sent anyway, and are stored in the rows of
-// a meter's history. They are no metric, because a label would multiply the series.
+// Requests by their visitors' country. The counts travel with the other metrics, and are stored in the rows of a
+// meter's history. They are no metric, because a label would multiply the series.
 // Invariant: the keys are the countries of the world and XX, so a table has about 250 entries at most.
 
 import { countryPlace } from "../geo/country-places.ts";
@@ -10,7 +10,7 @@ export interface CountryCounts {
   readonly hits: number;
   /** The sum of the times to first byte. */
   readonly millis: number;
-  /** Requests such as redirects, to which an edge responded without a region. Any region's meter may count them. */
+  /** Requests to which an edge responded by itself, such as redirects. Any region's meter may count them. */
   readonly atEdge: number;
   /** Requests that the hit ratio excludes. Absent without any. */
   readonly excluded?: number;

@@ -2,7 +2,7 @@
 // Invariant: each request has one ending, so the endings add up to the requests. They follow from the labels of
 // `meridian_requests_total`, which every release counts.
 
-/** The endings, in the order in which screens show them. `unknown`: counted by a release that did not tell them apart. */
+/** Where a request can end, in display order. `unknown`: counted by a release that did not record this. */
 export const ENDINGS = [
   "edge",
   "region",
@@ -16,13 +16,12 @@ export const ENDINGS = [
 ] as const;
 export type Ending = (typeof ENDINGS)[number];
 
-/** Requests by their ending. */
+/** Numbers of requests by where they ended. */
 export type Endings = Readonly<Record<Ending, number>>;
 
 /**
  * Requests by where they ended, as a meter adds them up; zeros are left out. `coalescedAtShield` counts the requests
- * that joined a fetch at the shield. They are also counted in `origin`, because an edge reports them in a separate
- * series, perhaps in a later push.
+ * that joined a fetch at the shield. `origin` includes them too, because edges report them separately, perhaps later.
  */
 export type EndingCounts = Readonly<Partial<Record<Exclude<Ending, "unknown"> | "coalescedAtShield", number>>>;
 
@@ -33,7 +32,7 @@ const TIER_ENDINGS: Readonly<Record<string, keyof EndingCounts>> = {
   origin: "origin",
 };
 
-/** The ending of the requests with these labels. */
+/** Where requests ended, given their labels in `meridian_requests_total`. */
 export function endingOf(tier: string, outcome: string): keyof EndingCounts {
   if (outcome === "collapsed") return "coalesced";
   if (outcome === "refused") return "blocked";

@@ -5,7 +5,6 @@
 
 import { type EndingCounts, endingOf } from "./endings.ts";
 
-/** The counts behind a hit ratio. */
 export interface HitCounts {
   readonly requests: number;
   readonly hits: number;
@@ -13,14 +12,14 @@ export interface HitCounts {
   readonly excluded?: number | undefined;
 }
 
-/** How many of these requests the hit ratio excludes. */
+/** The number of blocked and redirected requests, which the hit ratio excludes. */
 export const excludedIn = ({ blocked = 0, redirected = 0 }: EndingCounts = {}): number => blocked + redirected;
 
-/** Whether the hit ratio excludes a response. Undefined stands for an error, which is not excluded. */
+/** Whether the hit ratio excludes a response. `answered` is undefined for an error, which counts as a miss. */
 export const isExcluded = (answered: { readonly by: string; readonly outcome: string } | undefined): boolean =>
   answered !== undefined && excludedIn({ [endingOf(answered.by, answered.outcome)]: 1 }) > 0;
 
-/** An object with the count as `excluded`, for spreading; empty for 0. */
+/** `{ excluded }`, or `{}` for 0. */
 export const excludedMember = (excluded = 0): { readonly excluded?: number } => (excluded > 0 ? { excluded } : {});
 
 /**

@@ -2,13 +2,16 @@
 // looks random, such as the token of a link that resets a password. It decides by the characters alone, so a secret
 // that reads like words or is a short number stays. In doubt it masks. Masking twice changes nothing.
 
-/** Stands for what was removed. No normalized URL has this character. */
+/** Replaces a secret in a URL. No normalized URL has this character. */
 export const MASK = "…";
 
-/** Meridian's tokens, JWTs, UUIDs, keys in groups such as `7KQ2-M9XD-AB3F`, and email addresses. */
+/**
+ * Matches known forms of secrets: Meridian's tokens, JWTs, UUIDs, keys in groups such as `7KQ2-M9XD-AB3F`, and email
+ * addresses.
+ */
 const KNOWN_FORM =
   /mrd_|eyJ[\w-]{8}|[\da-fA-F]{8}(?:-[\da-fA-F]{4}){3}|^(?:[A-Z\d]{4,6}-){2,}[A-Z\d]{4,6}$|\w@[a-zA-Z][\w-]*\.[a-zA-Z]/;
-/** A number that is longer than a date, and hexadecimal digits that spell no word. */
+/** Matches likely secrets: a number longer than a date, or a long run of hexadecimal digits. */
 const LONG_NUMBER = /\d{9}|^[\da-f]{10,}$|^(?=.*\d[a-f]+\d)[\da-f]{8,}$/i;
 /** Splits a word where its case changes or digits begin: `iPhone15Pro` has four parts. Random text has short parts. */
 const PARTS = /[A-Z]?[a-z]+|[A-Z]+(?![a-z])|\d+/g;
@@ -16,7 +19,6 @@ const EXTENSION = /\.[a-z]{2,4}\d?$/;
 
 const countOf = (text: string, pattern: RegExp): number => text.match(pattern)?.length ?? 0;
 
-/** Whether a word of letters and digits looks random. */
 function isRandomWord(word: string): boolean {
   if (word.length < 8) return false;
   const [parts, hasDigit] = [countOf(word, PARTS), /\d/.test(word)];

@@ -22,7 +22,7 @@ export const LABEL_VALUES = {
   outcome: ["hit", "partial", "stale", "revalidated", "miss", "collapsed", "bypass", "refused", "error"],
   /** What a request was for: an HTML page, a static file, or anything else, such as an API's data or a form. */
   content: ["page", "file", "other"],
-  /** Whether the outcome was `hit`, `stale` or `collapsed`. */
+  /** Whether a request counts as a hit: its outcome was `hit`, `stale` or `collapsed`. */
   hit: ["yes", "no"],
   /** Whether the request was a crawler's. */
   crawler: ["yes", "no"],
@@ -37,7 +37,7 @@ export const LABEL_VALUES = {
   failure: ["connect", "timeout", "reset", "status", "malformed", "rejected"],
   /** What purged scopes were folded into when there were too many: a host, its subdomains, a kind of tag, or everything. */
   into: ["host", "subdomains", "tags", "everything"],
-  /** Whether something stored was found. */
+  /** Whether a shard's disk had a usable response. */
   found: ["yes", "no"],
   /** Whether an evicted response could still have been served without its origin. */
   freshness: ["fresh", "expired"],
@@ -90,12 +90,12 @@ export const HIT_OUTCOMES: ReadonlySet<string> = new Set(["hit", "stale", "colla
 export const BREAKER_STATES = ["closed", "half-open", "open"] as const;
 
 /**
- * The `shard` label of a series which shows that some edge or shard has opened its circuit breaker. That series exists
- * only during an outage.
+ * The `shard` label in `meridian_origin_breaker_state` that stands for any edge or shard. Its series exists only during
+ * an outage.
  */
 export const ANY_BREAKER = "any";
 
-/** The values of `meridian_origin_health`: a verdict's index is its value. */
+/** The values of `meridian_origin_health`: a state's index is its value. */
 export const ORIGIN_HEALTH = ["up", "errors", "down"] as const;
 
 /**

@@ -6,7 +6,7 @@
 
 import { hash32 } from "../hash.ts";
 
-/** Longer URLs are not counted, because counts travel in a header. */
+/** The maximum length of a counted URL. Counts travel in a header, which must stay small. */
 export const POPULAR_URL_CHARACTERS = 1_024;
 /** The longest `variant` that is counted. A browser's Accept, Accept-Language and Origin fit. */
 export const POPULAR_VARIANT_CHARACTERS = 384;
@@ -24,23 +24,26 @@ export interface PopularUrl {
   readonly url: string;
   /** The visitors' country, if that is in the cache key. */
   readonly country?: string | undefined;
-  /** The visitors' route, if it has conditions. */
+  /** The name of the route that matched, if it has `when` conditions. */
   readonly route?: string | undefined;
   /** The request headers that selected the response, as a `variantKey`. Releases up to 0.7.0 do not report it. */
   readonly variant?: string | undefined;
   readonly requests: number;
-  /** Set to delete the URL's entry, because its page is gone. `requests` is then 0, so earlier releases ignore it. */
+  /**
+   * Set to delete the URL's entry, because its page is gone. `requests` is then 0, so earlier releases ignore this
+   * record.
+   */
   readonly isGone?: true | undefined;
-  /** The `tagCode` of each tag, joined. */
+  /** The response's tags, as concatenated hashes (`tagCode`). */
   readonly tags?: string | undefined;
-  /** The media type, if all visitors get the same. */
+  /** The response's media type, if it is the same for all visitors. */
   readonly type?: string | undefined;
   readonly isImmutable?: true | undefined;
 }
 
 export interface PopularLimits {
   readonly urls: number;
-  /** The most characters of all entries together, as JSON. */
+  /** The maximum length of the table's JSON. */
   readonly characters: number;
 }
 
@@ -48,7 +51,7 @@ export interface PopularLimits {
 export const tagCode = (tag: string): string =>
   (hash32(tag.toLowerCase()) % 36 ** TAG_DIGITS).toString(36).padStart(TAG_DIGITS, "0");
 
-/** The codes in `PopularUrl.tags`. */
+/** Splits `PopularUrl.tags` into its hashes. */
 export const tagCodesOf = ({ tags = "" }: PopularUrl): string[] =>
   Array.from({ length: Math.floor(tags.length / TAG_DIGITS) }, (_, index) =>
     tags.slice(index * TAG_DIGITS, (index + 1) * TAG_DIGITS),
@@ -69,7 +72,6 @@ const keyOf = ({ url, country = "", route = "", variant = "" }: PopularUrl): str
 const sizeOf = ({ url, route = "", variant = "", tags = "", type = "" }: PopularUrl): number =>
   url.length + route.length + variant.length + tags.length + type.length + JSON_CHARACTERS;
 
-/** A bounded table of the most requested URLs. */
 export class PopularUrls {
   readonly #limits: PopularLimits;
   /** The entries, the least recently requested first. */
@@ -113,7 +115,7 @@ export class PopularUrls {
     return known;
   }
 
-  /** Removes the most requested URLs, as many as fit into these characters, and returns them. */
+  /** Removes and returns the most requested URLs, up to `characters` of JSON. */
   take(characters: number): PopularUrl[] {
     const taken = this.#first({ urls: this.#limits.urls, characters });
     for (const one of taken) this.#delete(one);

@@ -22,10 +22,7 @@ export interface TailLine {
   readonly outcome: string;
   /** Where a hit was served; absent for other outcomes. */
   readonly hitFrom?: HitSource;
-  /**
-   * Why no store served the request, or why it was refused: a word of `meridian top`, or an error's code. Absent for
-   * hits.
-   */
+  /** Why the request missed or was refused: a cause as in `meridian top`, or an error's code. Absent for hits. */
   readonly cause?: string;
   readonly route: string;
   /** The time until the response's headers. */
@@ -92,18 +89,21 @@ export interface TailReport {
   /** The id of the reporting isolate. */
   readonly source: string;
   readonly lines: readonly TailLine[];
-  /** Requests that matched as well, but are not among the lines. */
+  /** How many further requests matched, but were left out of `lines`. */
   readonly omitted: number;
 }
 
-/** The meter's response: how often the isolate may report from now on, and how many lines at once. */
+/** The meter's response to a `TailReport`: how often the edge may report, and how many lines at once. */
 export interface TailQuota {
   readonly v: 1;
   readonly pause: Millis;
   readonly lines: number;
 }
 
-/** A listener's position in a meter's lines. `meter` changes when the meter restarts, which loses its earlier lines. */
+/**
+ * How far a `meridian tail` client has read a meter's lines. `meter` changes when the meter restarts and loses its
+ * lines.
+ */
 export interface TailPosition {
   readonly meter: string;
   readonly lines: number;
@@ -118,7 +118,7 @@ export interface TailRequest {
   readonly after?: TailPosition;
 }
 
-/** Lines that have arrived since `after`, and the number of requests that matched as well but are not shown. */
+/** A meter's response to a `TailRequest`: the new lines, and how many matching requests were left out. */
 export interface TailResponse {
   readonly v: 1;
   readonly lines: readonly TailLine[];

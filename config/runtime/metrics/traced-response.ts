@@ -9,16 +9,16 @@ export interface TracedResponse {
   /** Who responded: an edge to its client, a shard to an edge, or a shield to another shard. */
   readonly tier: "edge" | "shard" | "shield";
   readonly method: string;
-  /** Normalized, and shortened to `TRACED_CHARACTERS` at most. */
+  /** The normalized URL, shortened to `TRACED_CHARACTERS`. */
   readonly url: string;
   readonly route: string;
   readonly status: number;
   /** How the request was served and by which tier, as metrics name them. */
   readonly outcome: string;
   readonly by: string;
-  /** Why the store did not serve the request, as one word. */
+  /** Why the request missed the cache (../explain/causes.ts). */
   readonly cause?: string;
-  /** The members of `Cache-Status` so far, the origin's side first. */
+  /** The members of `Cache-Status` up to this tier, nearest to the origin first. */
   readonly cacheStatus: readonly string[];
   readonly timings: Readonly<Partial<Record<"route" | "shard" | "shield" | "origin", Millis>>>;
   readonly ageSeconds?: number;
@@ -56,7 +56,7 @@ export class RecentResponses {
     if (list !== undefined && list.responses.push(response) > list.max) list.responses.shift();
   }
 
-  /** Removes and returns up to `max` responses, in the order of their kinds. */
+  /** Removes and returns up to `max` responses, emptying each kind's list before the next. */
   take(max: number): TracedResponse[] {
     const taken: TracedResponse[] = [];
     for (const { responses } of this.#lists) taken.push(...responses.splice(0, max - taken.length));
