@@ -21,7 +21,10 @@
 import { LIMITS } from "../../limits.ts";
 import { type Bytes, bytes, MiB } from "../units.ts";
 
-/** How the budget is divided besides its fixed shares. Stored responses get most, because they save origin requests. */
+/**
+ * The division of the memory that remains after `LIMITS.memoryFixed`. Stored responses get most, because they save
+ * origin requests.
+ */
 const MEMORY_PARTS = { entries: 5 / 8, flights: 2 / 8, encoders: 1 / 8 };
 
 /** The bytes that each part may hold; together `memoryMiB`. */
@@ -48,9 +51,9 @@ export function sharesOf(memoryMiB: number): MemoryShares {
 
 /**
  * The bytes that the shards' hashes of folded purges borrow from the share for stored responses. The hashes count
- * twice, because the region's hub may keep its own in the same isolate. The share never falls below its size in the
- * smallest budget, so the largest response still fits. A full table of hashes therefore exceeds a budget below 61 MiB,
- * by up to 8 MiB.
+ * twice, because the region's hub may keep its own in the same isolate. Stored responses keep at least what the
+ * smallest `memoryMiB` gives them, so the largest response still fits. A full table of hashes therefore exceeds a
+ * budget below 61 MiB, by up to 8 MiB.
  */
 export const lentToHashes = ({ entries }: MemoryShares, hashes: Bytes): Bytes =>
   bytes(Math.min(2 * hashes, entries - MIN_ENTRY_SHARE));

@@ -15,13 +15,11 @@ export const isOverloaded = (cause: unknown): boolean => has(cause, "overloaded"
 /** Whether the platform refused a call because its chain of calls is too long. Only the error's text says so. */
 export const isTooDeep = (cause: unknown): boolean => /subrequest depth limit/i.test(String(cause));
 
-/**
- * Whether the same request, if it may be sent twice, is likely to succeed now: the object was restarting, for example.
- */
+/** Whether a retry of a failed call is likely to succeed, for example because the Durable Object was restarting. */
 const isTransient = (cause: unknown): boolean =>
   (has(cause, "retryable") || has(cause, "durableObjectReset")) && !isOverloaded(cause);
 
-/** Sends a request that may arrive twice, and sends it once more after a transient error. */
+/** Calls `send`, which must be safe to repeat, and retries once after a transient error. */
 export async function sendAgain<Result>(send: () => Promise<Result>): Promise<Result> {
   try {
     return await send();

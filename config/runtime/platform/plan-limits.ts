@@ -10,7 +10,6 @@ const OBJECT_WORDS = {
   "rows-written": "rows written",
 } as const;
 
-/** A daily limit of Durable Objects. */
 export type ObjectLimit = keyof typeof OBJECT_WORDS;
 
 export type PlanLimit = ObjectLimit | "worker-requests" | "processor-time";
@@ -34,7 +33,7 @@ export const mayBeLimit = (status: number, headers: Readonly<Record<string, unkn
 export const mayBeErrorPage = (status: number, headers: Readonly<Record<string, unknown>> | undefined): boolean =>
   status >= 400 && headers?.["meridian-request-id"] === undefined;
 
-/** The error's number in plain text, in JSON and in the two kinds of page. */
+/** Finds Cloudflare's error number, such as 1027, in its plain-text, JSON and HTML error responses. */
 const ERROR_NUMBER = /(?:^error code: |"error_code": *|class="cf-error-code"[^>]*>|>\s*Error )(1\d{3})\b/;
 
 interface ReadResponse {
@@ -47,7 +46,7 @@ interface ReadResponse {
 export const errorNumberOf = ({ status, headers, body = "" }: ReadResponse): string | undefined =>
   mayBeErrorPage(status, headers) ? ERROR_NUMBER.exec(body)?.[1] : undefined;
 
-/** The limit that a response reports. */
+/** The plan's limit that Cloudflare's error page reports, if any. */
 export function limitOfResponse(response: ReadResponse): PlanLimit | undefined {
   if (!mayBeLimit(response.status, response.headers)) return undefined;
   const number = errorNumberOf(response);
@@ -77,7 +76,6 @@ export const PLAN_LIMITS: Readonly<Record<PlanLimit, { readonly finding: string;
   "rows-written": daily("rows written by Durable Objects"),
 };
 
-/** A limit's explanation and remedy, without a final full stop. */
 export const explainLimit = (limit: PlanLimit): string => `${PLAN_LIMITS[limit].finding}. ${PLAN_LIMITS[limit].advice}`;
 
 /**

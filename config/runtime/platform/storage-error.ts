@@ -20,10 +20,7 @@ export function describeStorageError(cause: unknown): string | undefined {
 /** The status of a node whose storage cannot be used (RFC 4918 section 11.5). */
 export const STORAGE_FAILED_STATUS = 507;
 
-/**
- * The error that callers get from a node whose storage has failed, in the form of a hub's refusals. `who` names the
- * node in the message.
- */
+/** The error that callers get from a node whose storage has failed. `who` names the node in the message. */
 export const storageRefusal = (who: string, error: string) => ({
   code: "storage-failed" as const,
   detail: `${who} could not do this: ${error}, then retry`,
