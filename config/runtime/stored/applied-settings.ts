@@ -7,10 +7,13 @@ import { FIRST_FORMAT, planMigration, presentFormat, type StoredFormat } from ".
 type StoredSettings = Readonly<Record<string, unknown>>;
 export type SettingsFormat = StoredFormat<(settings: StoredSettings) => StoredSettings>;
 
-/** A setting that changes its meaning needs a migration. A renamed one does not: validation reads old spellings. */
+/**
+ * The migrations of stored settings. A setting that changes its meaning needs one. A renamed one does not: validation
+ * reads old spellings.
+ */
 const SETTINGS_FORMAT: SettingsFormat = { name: "the applied configuration", migrations: [] };
 
-/** Settings as a version stores them. */
+/** Adds the format number to settings that are to be stored, unless it is 1. */
 export function withFormat(settings: StoredSettings, format: SettingsFormat = SETTINGS_FORMAT): StoredSettings {
   const present = presentFormat(format);
   return present === FIRST_FORMAT ? settings : { ...settings, format: present };
@@ -20,7 +23,7 @@ export type MigratedSettings =
   | { readonly kind: "migrated"; readonly settings: StoredSettings }
   | { readonly kind: "refused"; readonly detail: string };
 
-/** A version's settings in the present format, without the number. */
+/** Migrates stored settings to the current format, and removes their format number. */
 export function migrateSettings(stored: StoredSettings, format: SettingsFormat = SETTINGS_FORMAT): MigratedSettings {
   const { format: found, ...settings } = stored;
   const plan = planMigration(format, found);

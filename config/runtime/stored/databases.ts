@@ -27,9 +27,9 @@ const HUB_TABLES = `
 export const HUB_DATABASE: DatabaseFormat = { name: "the hub's database", firstTables: HUB_TABLES, migrations: [] };
 
 /**
- * A shard stores the keys `isolate`, `versions`, `transformations` and `turn ROOM`, and the table `shelf`. That table
- * exists only while `shelfMiB` is above 0, and the disk cache creates it (edge/shard/disk-cache/disk-cache.worker.ts).
- * So a migration must allow for its absence, and may drop it.
+ * A shard stores the keys `isolate`, `versions`, `transformations` and `turn ROOM` (per waiting room), and the disk
+ * cache's table `shelf`. That table exists only while `shelfMiB` is above 0, and the disk cache creates it
+ * (edge/shard/disk-cache/disk-cache.worker.ts). So a migration must allow for its absence, and may drop it.
  */
 export const SHARD_DATABASE: DatabaseFormat = { name: "the shard's database", migrations: [] };
 

@@ -9,7 +9,10 @@
 export interface StoredFormat<Migration> {
   /** What messages call the data. */
   readonly name: string;
-  /** The first migration leads from format 1 to 2. Only append: a released migration has already run on users' data. */
+  /**
+   * The migrations in order, starting with that from format 1 to 2. Only append: a released migration has already run
+   * on users' data.
+   */
   readonly migrations: readonly Migration[];
 }
 
@@ -22,7 +25,7 @@ export type MigrationPlan<Migration> =
   | { readonly kind: "readable"; readonly steps: readonly { readonly to: number; readonly migrate: Migration }[] }
   | { readonly kind: "refused"; readonly detail: string };
 
-/** The migrations that data still needs, in order. `found` is the number that is stored with it, if any. */
+/** The migrations that data still needs, in order. `found` is its stored format number, if any. */
 export function planMigration<Migration>(
   format: StoredFormat<Migration>,
   found: unknown = FIRST_FORMAT,

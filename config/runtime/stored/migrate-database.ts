@@ -12,7 +12,7 @@ export interface ObjectDatabase {
 }
 
 export interface DatabaseFormat extends StoredFormat<(database: ObjectDatabase) => void> {
-  /** Creates the tables of format 1. A database without a number may have some or all of them. */
+  /** SQL that creates the tables of format 1. A database without a format number may already have some of them. */
   readonly firstTables?: string;
 }
 
