@@ -13,7 +13,7 @@ export class Backoff {
   #failures = 0;
   #until = 0;
 
-  /** Nothing is sent before this instant. */
+  /** When the pause ends, and telemetry may be sent again. */
   get until(): number {
     return this.#until;
   }
@@ -29,7 +29,7 @@ export class Backoff {
     this.#until = Math.max(this.#until, Math.ceil(now + Math.max(own, Math.min(retryAfter, retryAfterMillis))));
   }
 
-  /** Resets the doubling, because the receiver has responded. A pause that has already begun still applies. */
+  /** Resets the exponential backoff after the receiver has responded. A pause that has already begun still applies. */
   responded(): void {
     this.#failures = 0;
   }
