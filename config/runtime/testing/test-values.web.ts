@@ -114,7 +114,7 @@ function withReaders(object: Readonly<Record<string, unknown>>): object {
   return Object.defineProperties(object, Object.fromEntries(readers));
 }
 
-/** The outcome of a call, for the other side. Never rejects. */
+/** Runs `call`, and packs its result or error as JSON for the calling process. Never rejects. */
 export const outcomeOf = async (call: () => unknown): Promise<Outcome> =>
   (async () => ({ value: await pack(await call()) }))().catch((error: unknown) => ({
     error: error instanceof Error ? error.message : String(error),
