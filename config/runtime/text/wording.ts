@@ -1,6 +1,6 @@
 // Numbers of things and shortened lists, in the words of all messages.
 
-/** `1 region`, `3 regions`; `plural` for irregular plurals. */
+/** Formats a count with its noun: `1 region`, `3 regions`. */
 export const formatPlural = (count: number, noun: string, plural = `${noun}s`): string =>
   `${count} ${count === 1 ? noun : plural}`;
 
