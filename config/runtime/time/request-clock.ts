@@ -30,7 +30,7 @@ export class RequestClock {
     this.#ports = ports;
   }
 
-  /** The time at which the present event began. */
+  /** The current time. On Cloudflare, the clock stands still within one event. */
   now(): EpochMillis {
     const reading = this.#ports.now();
     let next: PendingTimer | undefined;

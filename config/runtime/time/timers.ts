@@ -25,24 +25,26 @@ import { type EpochMillis, type Millis, millis } from "../units.ts";
 export type After = (delay: Millis, act: () => void) => () => void;
 
 /**
- * The time between two ticks. Shorter delays are not rounded to a tick. After each request to another node the object
- * stays billed until the next tick: `npm run cost` shows how much that is.
+ * Delays longer than this *tick* end at a multiple of it, so that they share native timers. After each request to
+ * another node the object stays billed until the next tick: `npm run cost` shows how much that is.
  */
 export const TICK_MILLIS = millis(20);
 
 export interface TimerPorts {
-  /** The platform's clock, which native timers hold back. */
+  /** The platform's clock. It stops at the due time of an overdue native timer. */
   now(): EpochMillis;
   /** Starts a native timer. */
   start(delay: Millis, fire: () => void): void;
-  /** Calls `act` soon, in an event of its own that is no timer. A microtask would still be part of the timer's event. */
+  /**
+   * Calls `act` soon, in a new event outside any timer's callback. A microtask would still belong to the timer's event.
+   */
   nextEvent(act: () => void): void;
 }
 
 /**
  * The range of clock readings in which a native timer is due. The runtime adds the delay to its own reading
- * (`TimeoutManagerImpl::setTimeoutImpl`), which lies between ours from before and after the start. The bounds are equal
- * if the clock stands still during an event, as on Cloudflare.
+ * (`TimeoutManagerImpl::setTimeoutImpl`), which lies between our readings before and after starting the timer. The
+ * bounds are equal if the clock stands still during an event, as on Cloudflare.
  */
 interface DueReadings {
   readonly earliest: number;
@@ -92,8 +94,8 @@ export class Timers {
   };
 
   /**
-   * Resolves once the clock has reached the time of this call. Undefined if it has already, which is the usual case.
-   * The object awaits it before it takes a message of another node, so that it never dates a message before its arrival.
+   * Resolves once no overdue timer holds the clock back. Undefined if none does, which is the usual case. The object
+   * awaits it before it takes a message of another node, so that it never dates a message before its arrival.
    */
   caughtUp(): Promise<void> | undefined {
     // mutant: messages-under-a-held-clock
@@ -137,7 +139,7 @@ export class Timers {
     this.#native.delete(dueAt);
     this.#nextNativeAt = Math.min(...this.#native.keys());
     const now = this.#now();
-    // Another native timer holds the clock, and is about to fire.
+    // Another overdue native timer is holding the clock back. Leave the work to its callback.
     if (this.#mayBeHeld()) return;
     this.#catchingUp?.resolve();
     this.#catchingUp = undefined;
@@ -145,7 +147,7 @@ export class Timers {
     try {
       for (const run of due.flatMap(([, acts]) => [...acts])) run();
     } finally {
-      // If one `act` throws, the others run with the next native timer.
+      // Re-arm even if a callback has thrown, so that the others still run.
       let next = Number.POSITIVE_INFINITY;
       for (const at of this.#due.keys()) next = Math.min(next, at);
       if (this.#due.size > 0) this.#wakeBy(next, this.#now());

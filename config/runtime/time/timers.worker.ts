@@ -9,9 +9,10 @@ import { RequestClock, type RequestClockPorts } from "./request-clock.ts";
 import { type After, Timers } from "./timers.ts";
 
 /**
- * An empty stream whose reading ends in a new event, for `nextEvent`. A string would not do: workerd 1.20261217.1 reads
- * it in a microtask. Node has no such stream and needs none, because its timers do not hold the clock back. In a
- * Durable Object the stream closes only once earlier writes are confirmed, just as a response would leave only then.
+ * An empty stream, which `nextEvent` reads to get a new turn of the event loop. A string would not do: workerd
+ * 1.20261217.1 reads it in a microtask. Node has no such stream and needs none, because its timers do not hold the
+ * clock back. In a Durable Object the stream closes only once earlier writes are confirmed, just as a response would
+ * leave only then.
  */
 function closedPipe(): ReadableStream | string {
   if (typeof IdentityTransformStream === "undefined") return "-";
@@ -27,7 +28,7 @@ export const NATIVE_TIMERS: RequestClockPorts = {
     const timer = setTimeout(fire, delay);
     return () => clearTimeout(timer);
   },
-  // The runtime reads a pipe outside JavaScript, and sets the clock when it returns. `meridian doctor` checks that.
+  // workerd reads the stream outside JavaScript, and updates the clock afterwards. `meridian doctor` checks that.
   nextEvent: (act) => void new Response(closedPipe()).text().then(act),
 };
 
@@ -44,7 +45,7 @@ export const withRequestClock = <Result>(serve: () => Result): Result => request
  */
 export const now = (): EpochMillis => requestClocks.getStore()?.now() ?? NATIVE_TIMERS.now();
 
-/** Timers of one request of a stateless Worker. */
+/** Starts a timer for the current request of a stateless Worker. */
 export const after: After = (delay, act) => ownClock().after(delay, act);
 
 /** Resolves after `delay` milliseconds, in a request of a stateless Worker. */

@@ -17,7 +17,7 @@ export interface Bucket {
   readonly at: EpochMillis;
 }
 
-/** The bucket afterwards, and whether the cost was taken from it. */
+/** The result of `takeFrom`: whether the cost was taken, and the updated bucket. */
 export interface Taken {
   readonly kind: "taken" | "refused";
   readonly bucket: Bucket;
@@ -26,7 +26,10 @@ export interface Taken {
 /** Tolerance for rounding: without it, a client that waits exactly as long as it was told is refused again. */
 const ROUNDING = 1e-9;
 
-/** Takes `cost` from a bucket; undefined is a full one. If the clock was set back, nothing is refilled. */
+/**
+ * Takes `cost` tokens from the bucket `before`, which is full if undefined. If the clock was set back, nothing is
+ * refilled.
+ */
 export function takeFrom(before: Bucket | undefined, { burst, perSecond }: Rate, now: EpochMillis, cost = 1): Taken {
   const elapsed = before === undefined ? 0 : Math.max(0, now - before.at) / 1000;
   const left = before === undefined ? burst : Math.min(burst, before.left + elapsed * perSecond);
