@@ -60,7 +60,6 @@ export function sitesOfHost(aliases: Aliases, host: string): string[] {
   return [...new Set([...(Object.hasOwn(aliases, host) ? [] : [host]), ...sites])];
 }
 
-/** A host's name or address alone. */
 export const withoutPort = (host: string): string => host.replace(/:[0-9]+$/, "");
 
 /**
@@ -69,7 +68,7 @@ export const withoutPort = (host: string): string => host.replace(/:[0-9]+$/, ""
 export function joinAliases(first: Aliases, second: Aliases): Aliases {
   const through = Object.entries(first).map(([alias, site]) => [alias, siteOf(second, site) ?? site]);
   const joined = Object.fromEntries([...through, ...Object.entries(second)]);
-  // The other direction: the target of an alias in `second` may be an alias in `first`.
+  // The target of an alias in `second` may also be an alias in `first`.
   return Object.fromEntries(
     Object.entries<string>(joined)
       .map(([alias, site]) => [alias, siteOf(first, site) ?? site] as const)

@@ -19,7 +19,7 @@ export type NormalUrl =
 
 const invalid = (detail: string): NormalUrl => ({ kind: "invalid", detail });
 
-/** The last result, because the steps of a request normalize the same URL one after the other. */
+/** Caches the last result of `normalizeUrl`, because a request's steps normalize the same URL repeatedly. */
 let last: { readonly text: string; readonly normal: NormalUrl } | undefined;
 
 /**
@@ -41,7 +41,7 @@ function normalized(text: string): NormalUrl {
   // An unpaired surrogate would become U+FFFD, like any other, so different texts would become equal.
   if (!text.isWellFormed()) return invalid("a URL must be well-formed Unicode");
   const hasBackslash = text.includes("\\");
-  // The URL parser would end the host here, but other parsers would not, so they could disagree about the URL's host.
+  // The URL parser ends a host at a backslash, but other parsers do not, so they could disagree about the host.
   if (hasBackslash && text.slice(0, pathStart(text)).includes("\\")) return invalid("a host must have no backslash");
   let url: URL;
   try {

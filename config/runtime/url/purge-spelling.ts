@@ -29,7 +29,7 @@ function foldQuery(query: string): string {
   return spelt.sort().join("&");
 }
 
-/** Unescapes `plain` characters, writes other escapes in capitals, and escapes a "%" that starts none. */
+/** Unescapes the characters that `plain` matches, writes other escapes in capitals, and escapes a stray "%". */
 const resolved = (text: string, plain: RegExp): string =>
   text.replace(/%(?:([0-9A-Fa-f]{2}))?/g, (_, digits: string | undefined) => {
     if (digits === undefined) return "%25";

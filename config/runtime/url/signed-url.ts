@@ -10,7 +10,7 @@
 // plain. Brackets in a query count as their escapes: whichever of the two a client sends, the signature is the same.
 // The edge also accepts a signature over the spelling in the link (edge/action/signed-url.ts).
 
-/** The parameters in their order. They are removed before the cache and the origin see a URL. */
+/** The query parameters of a signed URL, in order. They are removed before the cache and the origin see a URL. */
 export const SIGNATURE_PARAMETERS = {
   expires: "meridian-expires",
   key: "meridian-key",
@@ -31,8 +31,8 @@ export interface Grant {
   readonly host: string;
   readonly scope:
     | { readonly kind: "url" /** Path and query without `SIGNATURE_PARAMETERS`. */; readonly target: string }
-    | { readonly kind: "prefix" /** The beginning of paths; ends in "/". */; readonly prefix: string };
-  /** Seconds since 1970; the expiry time. */
+    | { readonly kind: "prefix" /** The signed folder; ends in "/". */; readonly prefix: string };
+  /** The expiry time, in seconds since 1970. */
   readonly expires: number;
   /**
    * The only client that may use the signature, as `clientNetwork` (ip-network.ts) returns it: an IPv4 address, or an
@@ -47,7 +47,9 @@ export interface Grant {
  */
 export const signedTarget = (target: string): string => target.replaceAll("[", "%5B").replaceAll("]", "%5D");
 
-/** The text whose UTF-8 bytes are signed. Its first line makes signatures for other purposes invalid here. */
+/**
+ * The text whose UTF-8 bytes are signed. Its first line keeps a signature made for another purpose from being accepted.
+ */
 export const signedUrlText = ({ host, scope, expires, network }: Grant): string =>
   [
     "meridian-signed-url-v1",
@@ -88,7 +90,6 @@ export function withoutSignature(text: string): string {
   return text.slice(0, start) + (shown.join("") === "" ? "" : `?${shown.join("&")}`);
 }
 
-/** Valid key names. */
 export const KEY_ID = /^[A-Za-z0-9_-]{1,32}$/;
 
 /** Folders that can be signed: whole path segments, without characters that would end a query parameter or a cookie. */

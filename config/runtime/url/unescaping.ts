@@ -3,7 +3,7 @@
 // rules guard protected routes and folders, and keep a signed request in its bucket. The result is never sent or
 // stored.
 
-/** Rounds of unescaping a path to find how an origin may read it: a proxy, a server and a framework, one each. */
+/** How often a path may be unescaped on its way: once each by a proxy, a server and a framework. */
 export const UNESCAPE_ROUNDS = 3;
 
 /** One round of unescaping, including `%uXXXX`, by a decoder that accepts overlong UTF-8 and full-width letters. */
