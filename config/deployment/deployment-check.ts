@@ -5,8 +5,7 @@ import type { ObjectLimit } from "../runtime/platform/plan-limits.ts";
 
 /**
  * The header by which `meridian deploy` checks a new version. A request to the edge carries the version's id, and the
- * response a `DeploymentMatch`. The edge passes its own `deployment` to the shards, and those that run it adopt the
- * latest configuration.
+ * response a `DeploymentMatch`. Shards that run the same deployment as the edge then adopt the latest configuration.
  */
 export const DEPLOYMENT_HEADER = "meridian-deployment";
 
@@ -25,11 +24,14 @@ export interface NodeDeployment {
   readonly shards?: number;
 }
 
-/** The variable of a deployed version in which `deploy` records the digest of its `fetchOrigin`. */
+/** The Worker variable in which `deploy` records the digest of the team's `fetchOrigin` hook. */
 export const HOOK_VARIABLE = "MERIDIAN_FETCH_ORIGIN";
 
 /** The variable in which `deploy` records the control host, so that `undeploy` needs no configuration. */
 export const RECORDED_CONTROL_VARIABLE = "MERIDIAN_DEPLOYED_CONTROL_HOST";
 
-/** The variable with the token of one run of `deploy`: its SHA-256, a colon, and its expiry in milliseconds since 1970. */
+/**
+ * The variable with a temporary API token for `deploy`: its SHA-256, a colon, and its expiry in milliseconds since
+ * 1970.
+ */
 export const RUN_TOKEN_VARIABLE = "MERIDIAN_DEPLOY_TOKEN";

@@ -7,14 +7,14 @@
 import { coversHost, hostPattern, type PublicRoute } from "./public-routes.ts";
 
 /**
- * How an origin is reached. A `server` is reached at its `url`, a `certificate` there with a client certificate, and a
- * `vpc-network` there in a private network. The other kinds are reached through a binding, so `url` is only a name.
+ * How an origin is reached. `server`, `certificate` (with a client certificate) and `vpc-network` (in a private
+ * network) connect to the origin's `url`. For the other kinds a binding decides, and `url` is only a name.
  */
 export type OriginKind = "server" | "certificate" | "vpc-network" | "worker" | "bucket" | "vpc-service";
 
 /** An environment of wrangler.toml. */
 export interface BuiltEnvironment {
-  /** The host of its control API, as set in the variable that `CONTROL_HOST_VARIABLE` names. */
+  /** The control API's host, if the environment sets `MERIDIAN_CONTROL_HOST`. */
   readonly ownControlHost?: string | undefined;
   readonly routes: readonly PublicRoute[];
   /** The bindings that can be origins, by name. */

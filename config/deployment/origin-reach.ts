@@ -20,7 +20,9 @@ export interface Ingress {
   readonly workersDev: boolean;
 }
 
-/** Why a setting of an origin cannot work. `lacks` names what would make it work as it is written. */
+/**
+ * Why a setting of an origin cannot work. `lacks` names what wrangler.toml would need for it: a VPC binding, or routes.
+ */
 interface Obstacle {
   readonly detail: string;
   readonly lacks?: "vpc" | "routes";
@@ -61,8 +63,8 @@ function obstaclesOf(origin: Origin, kind: OriginKind, ingress: Ingress): Record
 }
 
 /**
- * Why the origin cannot use a client certificate, if its host is in `proxied`: Cloudflare then returns 520 (its
- * documents, "mTLS").
+ * Refuses a client certificate for an origin whose host Cloudflare proxies: it would return 520 (its documents,
+ * "mTLS").
  */
 export function whyNoCertificate({ url }: Origin, proxied: readonly string[]): Obstacle | undefined {
   if (!proxied.includes(new URL(url).hostname)) return undefined;

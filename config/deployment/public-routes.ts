@@ -13,7 +13,7 @@ export interface PublicRoute {
    * the Worker.
    */
   readonly kind: "route" | "domain";
-  /** The zone's name, if it is written. */
+  /** The route's `zone_name` in wrangler.toml, if any. */
   readonly zone?: string | undefined;
 }
 
@@ -23,7 +23,6 @@ export const ROUTES_VARIABLE = "MERIDIAN_ROUTES";
 /** The variable by which an environment of wrangler.toml replaces `controlHost`. */
 export const CONTROL_HOST_VARIABLE = "MERIDIAN_CONTROL_HOST";
 
-/** Parses the value of `ROUTES_VARIABLE`. */
 export function routesIn(variable: string): readonly PublicRoute[] {
   const routes = parseJson(variable);
   return Array.isArray(routes) ? routes : [];
@@ -40,13 +39,13 @@ export const hostPattern = (route: Patterned): string => withoutScheme(route).re
 export const pathPattern = (route: PublicRoute): string =>
   route.kind === "domain" ? "/*" : withoutScheme(route).replace(/^[^/]*/, "") || "/";
 
-/** Whether a route gets requests for this host, or for all hosts of this pattern. */
+/** Whether a Cloudflare route gets all requests for `host`, which may be a wildcard pattern. */
 export function coversHost(route: Patterned, host: string): boolean {
   const own = hostPattern(route);
   return own.startsWith("*") ? host.endsWith(own.slice(1)) : host === own;
 }
 
-/** Whether a host can have a route. This machine's names and those under workers.dev cannot. */
+/** Whether a host can have a Cloudflare route. Loopback and workers.dev names cannot. */
 export const isRoutable = (host: string): boolean => !/(?:^|\.)localhost$|\.workers\.dev$|^127\./.test(host);
 
 /** Whether a host is the zone's own name, or a name below it. */
