@@ -11,7 +11,7 @@ const url = `http://127.0.0.1:${server.address().port}`;
 const origin = { site: url, forms: url, "mirror-1": url, "mirror-2": url, "mirror-3": url };
 const cdn = await startCdn({ origin, regions: ["weur"], env: { MIRROR_PREFIX: "/copy", MISSES_PER_MINUTE: "10" } });
 after(cdn.stop);
-// Resets the count of misses.
+// Starts a new minute, which resets the rate limit in misses.ts.
 beforeEach(() => cdn.advance(60));
 
 const jsonOf = async (response) => (await response).json();

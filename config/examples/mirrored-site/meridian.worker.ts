@@ -71,7 +71,7 @@ async function fromSiteOrMirror(request: Request, env: Env, ctx: ExecutionContex
 const fetchOrigin: FetchOrigin<Env> = async (request, next, { origin, env }) => {
   const isMirror = origin.startsWith("mirror-");
   const response = await next(isMirror ? forMirror(request, env.MIRROR_PREFIX ?? "/www") : request);
-  // `actions.response` would remove the cookie only after it has prevented caching.
+  // Remove cookies here: `actions.response` runs too late, when they have already prevented caching.
   if (origin !== "forms") response.headers.delete("Set-Cookie");
 
   const session = response.headers.get("Account-Session");

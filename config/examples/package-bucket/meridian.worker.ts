@@ -18,7 +18,7 @@ const fetchOrigin: FetchOrigin = async (request, next, { origin }) => {
   return response;
 };
 
-/** A channel moves with each release, so nobody may cache its redirect. */
+/** An uncacheable redirect from a channel, such as /stable, whose target changes with each release. */
 function redirectToRelease(target: URL): Response {
   const headers = new Headers({ "Cache-Control": "no-store" });
   if (/\.tar\.\w+$/.test(target.pathname)) {

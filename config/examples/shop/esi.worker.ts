@@ -20,21 +20,20 @@ const REMOVED = /<esi:remove\s*>.*?(?:<\/esi:remove\s*>|$)|<esi:comment\b(?:"[^"
 const INCLUDE = /<esi:include\b((?:"[^"]*"|'[^']*'|[^"'<>])*)>(?:\s*<\/esi:include\s*>)?/;
 const ATTRIBUTE = /\s([\w-]+)\s*=\s*(["'])(.*?)\2/gs;
 
-/** Request headers about the page's own body or connection. */
+/** Request headers that are not sent for fragments, because they concern the page's own body or connection. */
 const NOT_FOR_FRAGMENTS = /^(?:if-.*|content-.*|range|upgrade)$/;
 /** Response headers that describe the page without its fragments. */
 const OF_THE_TEMPLATE = ["Content-Length", "ETag", "Last-Modified", "Accept-Ranges", "Age", "CDN-Cache-Control"];
 
 type FromCache = (request: Request) => Promise<Response>;
 
-/** What the fragments of one page share. */
 interface Assembly {
   readonly fromCache: FromCache;
   readonly headers: Headers;
   fragmentsLeft: number;
 }
 
-/** A hook that offers ESI to the origin, and marks the responses that request it. */
+/** A hook that announces ESI support to the origin, and sets `HAS_ESI` on responses that use it. */
 export const announceEsi: FetchOrigin = async (request, next) => {
   request.headers.set("Surrogate-Capability", 'meridian="Surrogate/1.0 ESI/1.0"');
   const response = await next(request);
@@ -67,7 +66,7 @@ export async function withFragments(request: Request, fromCache: FromCache): Pro
 }
 
 function partsOf(template: string, base: URL, assembly: Assembly): Promise<string>[] {
-  // Text alternates with the attributes of an include.
+  // Even pieces are text, and odd ones the attributes of an esi:include.
   const pieces = template.replace(UNWRAPPED, "$1").replace(REMOVED, "").split(INCLUDE);
   return pieces.map(async (piece, index) => {
     if (index % 2 === 0) return piece;
@@ -81,7 +80,7 @@ async function fragmentAt(source: string | undefined, base: URL, assembly: Assem
   const named = source ? URL.parse(source.replaceAll("&amp;", "&"), base.href) : null;
   if (named?.host !== base.host || assembly.fragmentsLeft === 0) return undefined;
   assembly.fragmentsLeft -= 1;
-  // Behind a proxy, an origin often writes http for https.
+  // Keep the page's scheme: behind a proxy, an origin often writes http for https.
   const url = new URL(base.origin + named.pathname + named.search);
   const response = await assembly.fromCache(new Request(url, { headers: assembly.headers }));
   const text = await response.text().catch(() => undefined);

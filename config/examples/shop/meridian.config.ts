@@ -21,7 +21,7 @@ export default defineConfig({
       origin: "shop",
       ttl,
       key: { headers: ["Cache-Id", "Store", "Currency", "Has-Bearer"] },
-      // The shop needs `Authorization` to find the customer's group. All who send that group's Cache-Id share its
+      // The shop needs `Authorization` to find the customer's group. Customers with the same Cache-Id header share
       // `public` responses.
       storePersonal: "explicit",
       // The shop purges what it changes. By default, each mutation would invalidate all queries.

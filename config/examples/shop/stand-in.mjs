@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { createServer } from "node:http";
 
-/** Pages by path. Any other page names the visitor's group. */
+/** The HTML that tests have set, by path. Other paths show the visitor's customer group. */
 export const pages = new Map();
 
 export const server = createServer(({ url, headers }, response) => {
