@@ -5,7 +5,7 @@
 import { isJsonObject, type JsonMembers } from "../runtime/parse-json.ts";
 import { EARLIER_DEFAULTS } from "./defaults.ts";
 
-/** A default of an earlier release that a version still has. */
+/** An earlier release's default that a stored version of the configuration still contains. */
 export interface EarlierDefault {
   readonly setting: string;
   readonly value: unknown;
@@ -21,8 +21,8 @@ const RISKS: Readonly<Record<string, string>> = {
 };
 
 /**
- * The settings that releases up to 0.4.0 filled in on every route. They identify such a version, since nobody writes
- * them all by hand.
+ * The settings that releases up to 0.4.0 filled in on every route. Nobody writes them all by hand, so they reveal
+ * stored defaults.
  */
 const ALWAYS_FILLED = [
   ...["match", "mode", "ttl", "key", "forward", "variantHeaders", "detectVary", "bypassCookies", "clientCacheControl"],

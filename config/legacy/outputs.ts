@@ -3,7 +3,7 @@
 
 import { isJsonObject, type JsonMembers } from "../runtime/parse-json.ts";
 
-/** Members to add, by the path to their objects. `*` stands for every element or member. */
+/** JSON members to add, keyed by a path such as `regions.*`. `*` stands for every element or member. */
 type Additions = Readonly<Record<string, JsonMembers>>;
 
 const COUNTS = { originCacheHits: 0, originFailovers: 0 };
