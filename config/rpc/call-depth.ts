@@ -18,7 +18,7 @@ import { millis } from "../runtime/units.ts";
  * The most invocations in one chain of calls. The platform refuses the next call (Cloudflare, "Errors and exceptions").
  */
 export const PLATFORM_CALL_DEPTH = 16;
-/** The depth of an alarm, and of an edge: each begins a chain. */
+/** The depth at which a chain of nested calls begins, in an alarm or at an edge. */
 export const FIRST_DEPTH = 1;
 
 export interface DepthPorts {
@@ -46,7 +46,7 @@ export class CallDepth {
 
   /**
    * Records the depth of an incoming request or alarm. If that is low enough, delayed calls are sent before this
-   * returns. So they count as caused by that request, even on a platform that tracks real causes.
+   * returns. So the platform attributes them to that request, even if it tracks real causes.
    */
   arrived(depth: number): void {
     this.#depth = depth;
@@ -54,12 +54,12 @@ export class CallDepth {
   }
 
   /**
-   * Sends a call, at once or within `LIMITS.deepCallMillis`. The platform may still refuse it as too deep: earlier
-   * releases report no depth, and a deeper request may arrive while the call waits for the object's writes to become
-   * durable.
+   * Sends a call, at once or within `LIMITS.deepCallMillis`. The platform may still refuse it as too deep: callers of
+   * earlier releases report no depth, and a deeper request may arrive while the call waits for the object's writes to
+   * become durable.
    *
    * A refused call has reached nobody, so it is retried once, unless its body is a stream. The retry waits for the
-   * alarm, since the next request may be miscounted too.
+   * alarm, since the next incoming request may understate its depth too.
    */
   async send<Result>(call: NodeCall<Result>, body: "repeatable" | "stream"): Promise<Result> {
     try {
@@ -76,7 +76,7 @@ export class CallDepth {
     return this.#depth < this.#max ? call(this.#depth + 1) : this.#hold(call, this.#max - 1);
   }
 
-  /** Holds a call until a request arrives that is at most as deep as `until`. */
+  /** Delays a call until a request of depth `until` or less arrives, or for `deepCallMillis` at most. */
   #hold<Result>(call: NodeCall<Result>, until: number): Promise<Result> {
     if (this.#held === undefined) {
       const cancelTimer = this.#ports.after(millis(LIMITS.deepCallMillis), () => this.#release());

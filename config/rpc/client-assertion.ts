@@ -20,15 +20,14 @@ export const SCHEME_HEADER = "meridian-internal-scheme";
 
 /** What the local front door tells an edge about a client, under a signature. */
 export interface ClientAssertion {
-  /** IPv4 or IPv6 in text form, without brackets or zone. */
+  /** The client's IP address, without brackets or zone. */
   readonly address: string;
-  /** Milliseconds since 1970 by the front door's clock. */
+  /** When the front door signed this, in milliseconds since 1970. */
   readonly timestampMillis: number;
-  /** Present if a test has named the request's scheme. */
+  /** The request's scheme, if a test has chosen one. */
   readonly scheme?: "http" | "https" | undefined;
 }
 
-/** `name` if it is "http" or "https", otherwise undefined. */
 export const schemeNamed = (name: unknown): ClientAssertion["scheme"] =>
   name === "http" || name === "https" ? name : undefined;
 

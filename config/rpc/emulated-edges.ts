@@ -9,12 +9,14 @@ import type { Coordinates } from "../runtime/geo/regions.ts";
  */
 export const DATA_CENTRE_HEADER = "meridian-internal-data-centre";
 
-/** The target of one of an emulated edge's bindings, and its place. */
+/** Where one of an emulated edge's bindings leads. `place` determines the emulated delay. */
 export interface Destination {
   /** The binding that emulated edges really call. It adds no delay, but injected faults still apply. */
   readonly binding: string;
   readonly place: Coordinates;
 }
 
-/** The JSON of `MERIDIAN_DESTINATIONS`, by the names of bindings. Empty if distances are not emulated. */
+/**
+ * The value of `MERIDIAN_DESTINATIONS`: a `Destination` for each binding's name. Empty if distances are not emulated.
+ */
 export type Destinations = Readonly<Record<string, Destination>>;

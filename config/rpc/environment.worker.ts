@@ -31,8 +31,8 @@ export interface Environment {
   /** Local: a hash that identifies the configured routes and origins, whatever the release's defaults are. */
   readonly MERIDIAN_SETTINGS_NAME?: string;
   /**
-   * Local: the bindings that origins got through reloads (the JSON of `LinkedOrigins`). Set when a crashed region is
-   * restarted.
+   * Local: the bindings that origins got when the configuration was reloaded (the JSON of `LinkedOrigins`). Set when a
+   * crashed region is restarted.
    */
   readonly MERIDIAN_LINKED_ORIGINS?: string;
   /** Local: the region of this process. Absent in production, where one script serves all regions. */
@@ -49,7 +49,7 @@ export interface Environment {
   readonly GEO?: Fetcher;
   /** Local: a folder on disk for the data centres' stores, in place of the Cache API. */
   readonly MERIDIAN_STORE?: Fetcher;
-  /** Local, and only in the process with a team's own Durable Objects: the front door. */
+  /** Local: a binding to the front door. Only the process with a team's own Durable Objects has it. */
   readonly MERIDIAN_DOOR?: Fetcher;
 }
 
@@ -63,7 +63,6 @@ export interface Environment {
 export const boundAs = (env: Environment, name: string): unknown =>
   (env as unknown as Readonly<Record<string, unknown>>)[name];
 
-/** The secret of this name; undefined if it is not set. */
 export function secretNamed(env: Environment, name: string): string | undefined {
   const secret = boundAs(env, name);
   return typeof secret === "string" && secret !== "" ? secret : undefined;

@@ -29,7 +29,7 @@ export function pushThrottled(
   const before = throttleState.get(counters);
   const now = Date.now();
   const rest = before === undefined ? 0 : before.pushedAt + LIMITS.meterPushMillis - now;
-  // A push scheduled by a request that was cancelled never runs: then the next one goes at once.
+  // Push at once if the interval is over, even if a push is scheduled: its request may have been cancelled.
   if (rest <= 0 || rest > LIMITS.meterPushMillis) {
     throttleState.set(counters, { pushedAt: now, isSetUp: false });
     waitUntil(pushCounters(counters, meter()));
@@ -46,8 +46,8 @@ export function pushThrottled(
 
 /**
  * Sends the pending counts to `node`, and marks them as delivered once it accepts them. `to` names the recipient, by
- * default the meter. A sending shard passes its index as `shard`, so that the meter collects from it in future.
- * `acknowledged` is called with the response.
+ * default the meter. A sending shard passes its index as `shard`, so that the meter can poll it later. `acknowledged`
+ * is called with the response.
  */
 export async function pushCounters(
   counters: Counters,

@@ -18,7 +18,7 @@ export interface NodeInfo {
   readonly cacheApi: "works" | "fails";
   /** Whether the read after an overwrite in the Cache API returns the new response. Absent if that API fails. */
   readonly cacheOverwrite?: "at-once" | "late";
-  /** How long a fixed computation took. */
+  /** How long a fixed computation took, as a measure of the processor's speed. */
   readonly computationMillis: Millis;
 }
 

@@ -42,7 +42,7 @@ export function trialInfo(env: Environment): { site: string; boundOrigins: strin
 }
 
 /**
- * Information about an edge. In a trial the edge skips the timed computation, because the Free plan gives it 10 ms of
+ * An edge's `NodeInfo`. A trial deployment skips the processor benchmark, because the Free plan allows 10 ms of
  * processor time.
  */
 export const edgeInfo = (env: Environment, after: After): Promise<NodeInfo> =>
@@ -71,7 +71,6 @@ const ROUNDS = 10_000_000;
 /** The result of the last computation. It is retained, so that the loop is not optimized away. */
 let computed = 1;
 
-/** Keeps the processor busy. */
 export function keepBusy(rounds: number): void {
   let hash = computed | 1;
   for (let round = 0; round < rounds; round++) hash = Math.imul(hash ^ (hash >>> 15), 0x45d9f3b);
@@ -85,7 +84,7 @@ async function compute(
   const before = Date.now();
   keepBusy(rounds);
   const ended = Date.now();
-  // The timer lets a clock that stood still catch up.
+  // On Cloudflare the clock stands still during a computation. A timer lets it catch up.
   await new Promise<void>((resolve) => after(millis(0), resolve));
   const clock = ended > before ? "advances" : "stands";
   return { clock, computationMillis: millis((clock === "advances" ? ended : Date.now()) - before) };
@@ -112,7 +111,7 @@ async function tryCache(host = "localhost"): Promise<CacheInfo> {
   try {
     return await observeCache(await caches.open("meridian-diagnosis"), key);
   } catch {
-    // The failure is what the test reports.
+    // An exception is a result too: the Cache API does not work here.
     return { cacheApi: "fails" };
   }
 }

@@ -14,7 +14,7 @@ import { withCalls } from "./nodes.worker.ts";
 import { SharedAlarm } from "./shared-alarm.ts";
 
 export abstract class NodeObject extends DurableObject<Environment> {
-  /** The only timers that the object may use. */
+  /** Starts a timer. The Durable Object must not start timers in any other way. */
   protected readonly after: After;
   readonly #timers: Timers;
   readonly #calls: CallDepth;
@@ -42,7 +42,6 @@ export abstract class NodeObject extends DurableObject<Environment> {
     return this.#timers.caughtUp()?.then(() => this.#alarm.fired()) ?? this.#alarm.fired();
   }
 
-  /** Responds to a request from another node. */
   protected abstract respond(request: Request): Promise<Response>;
 
   /** Schedules `work` for `at` or soon after, even if this instance is gone by then. Replaces any time set before. */

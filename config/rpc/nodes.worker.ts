@@ -13,7 +13,7 @@ import { boundAs, type Environment } from "./environment.worker.ts";
 import { signPeer } from "./peer-signature.worker.ts";
 import type { Node, Nodes } from "./ports.worker.ts";
 
-/** The node that a request to the internal port is for: `shard/3`, `hub`, `meter`. */
+/** The header that names the target node of a request between local processes: `shard/3`, `hub`, `meter`. */
 export const NODE_HEADER = "meridian-internal-node";
 
 type Kind = "shard" | "hub" | "meter";
@@ -74,8 +74,8 @@ export function parseObjectName(name: string | undefined): { readonly region: Re
 }
 
 /**
- * The deployment's name in metrics and traces. A Worker cannot read its own name. Unlike the variables of `deploy`, the
- * control host outlasts a gradual deployment.
+ * The deployment's name in metrics and traces: its control host, because a Worker cannot read its own name, and a
+ * gradual deployment lacks the variables that `deploy` sets.
  */
 export const deploymentName = (env: Environment): string =>
   ownRegion(env) === undefined ? (env.MERIDIAN_CONTROL_HOST ?? configOf(env).controlHost ?? "unnamed") : "local";
@@ -83,15 +83,15 @@ export const deploymentName = (env: Environment): string =>
 const CALLS = Symbol("the calls of an object");
 
 /**
- * Returns a Durable Object's own `env`. Nodes from `nodesOf` with that `env` send through `calls`, which limits the
- * depth of calls.
+ * Derives an `env` for one Durable Object. `nodesOf(env)` then sends through `calls`, which limits the depth of nested
+ * calls.
  */
 export const withCalls = (env: Environment, calls: Pick<CallDepth, "send">): Environment =>
   Object.create(env, { [CALLS]: { value: calls } });
 
 const PROBE = "probe:";
 
-/** Whether an object's name is that of a probe, which shares the meters' class (edge/serve/probe.worker.ts). */
+/** Whether a Durable Object of the meters' class is a probe for `doctor` (edge/serve/probe.worker.ts). */
 export const isProbeName = (name: string | undefined): boolean => name?.startsWith(PROBE) === true;
 
 /**
@@ -104,7 +104,7 @@ export const probeObject = (env: Environment, region: RegionId, index: number, r
 
 const WARMER = "warmer";
 
-/** Whether an object's name is that of a warmer, which shares the meters' class (edge/serve/warmer.worker.ts). */
+/** Whether a Durable Object of the meters' class is a *warmer*, which refills caches (edge/serve/warmer.worker.ts). */
 export const isWarmerName = (name: string | undefined): boolean => name?.startsWith(`${WARMER}:`) === true;
 
 /**
@@ -135,7 +135,7 @@ function callerOf(
 
 function ownObject(env: Environment, kind: Kind, region: RegionId, index?: number): Node {
   const call = callerOf(env, kind, region, (generation) => objectName(kind, region, index, generation));
-  // Undefined at an edge, whose depth is constant and needs no limit.
+  // The limiter of nested calls. An edge has none, because its depth is constant.
   const calls: Pick<CallDepth, "send"> | undefined = Reflect.get(env, CALLS);
   const send = (url: string, init?: RequestInit): Promise<Response> =>
     calls?.send((depth) => call(withDepth(url, depth), init), isStream(init) ? "stream" : "repeatable") ??

@@ -8,7 +8,7 @@ import { builtEnvironments } from "./nodes.worker.ts";
 
 /**
  * The running deployment's routes and bindings. `host`, from the client's request, helps to pick the environment.
- * Routes that `meridian deploy` has recorded take precedence, because they do not depend on it.
+ * Routes that `meridian deploy` has recorded take precedence, because they do not depend on `host`.
  */
 export function deployedAs(env: Environment, host: string | undefined): BuiltEnvironment {
   const own = ownEnvironment(builtEnvironments(env), env.MERIDIAN_CONTROL_HOST, host) ?? { routes: [], bindings: {} };

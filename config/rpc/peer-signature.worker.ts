@@ -11,8 +11,8 @@ import { ownCopy } from "../runtime/own-copy.ts";
 import { MiB } from "../runtime/units.ts";
 
 /**
- * The most nonces that a process remembers, at 140 bytes each, for twice a signature's maximum age. Further requests
- * are refused, since a replay must never be accepted.
+ * How many nonces a process remembers. Each takes 140 bytes, and is kept for twice a signature's maximum age. Beyond
+ * that number requests are refused, so that no replay can pass.
  */
 export const PEER_NONCES = 65_536;
 /**
@@ -21,11 +21,11 @@ export const PEER_NONCES = 65_536;
 export const INTERNAL_BODY_BYTES = 16 * MiB;
 
 const HEADER = "meridian-internal-signature";
-/** The version of the signed text; any other is refused, because local processes are started together. */
+/** The version of the signature's format. Others are refused: all local processes run the same release. */
 const VERSION = "v2";
 /** Stands in the signature in place of a digest if the body is streamed. */
 const STREAM = "stream";
-/** The one path whose body may stream: a tier's request, with a client's upload. */
+/** The only path whose body may stream unsigned, because it carries clients' uploads between tiers. */
 const STREAMING_PATH = "/request";
 const encoder = new TextEncoder();
 const keys = new Map<string, Promise<CryptoKey>>();
@@ -49,7 +49,7 @@ function importKey(secret: string): Promise<CryptoKey> {
 }
 
 function fromBase64url(text: string): Uint8Array | undefined {
-  // Four characters are three bytes; a single remaining character is invalid (RFC 4648 section 4).
+  // No base64 text has a length of 4n + 1 (RFC 4648 section 4).
   if (!/^[\w-]+$/.test(text) || text.length % 4 === 1) return undefined;
   return Uint8Array.from(atob(text.replaceAll("-", "+").replaceAll("_", "/")), (character) => character.charCodeAt(0));
 }
@@ -66,7 +66,6 @@ const UNSIGNED = new Set([
   "upgrade",
 ]);
 
-/** A request to the process of region `to`. */
 interface PeerMessage {
   readonly to: RegionId;
   readonly method: string;
@@ -110,14 +109,11 @@ export async function signPeer(
   message.headers.set(HEADER, [VERSION, seal.stamp, seal.nonce, seal.digest, base64url(mac)].join(";"));
 }
 
-/**
- * Nonces seen within the window, oldest first. The table is bounded; when it is full, requests are refused, so that no
- * replay can pass.
- */
+/** Remembers the nonces of recent signatures, to detect replays. When it is full, requests are refused. */
 export class Nonces {
   readonly #seen = new Map<string, number>();
 
-  /** Whether `nonce` is new at `now`; records it. */
+  /** Records `nonce`. Returns false if it was seen before, or if the table is full. */
   admit(nonce: string, now: number): boolean {
     for (const [old, at] of this.#seen) {
       if (now - at <= LIMITS.peerSignatureWindowMillis * 2) break;
@@ -177,7 +173,7 @@ export async function verifyPeer(
   }
   if (digest === EMPTY_DIGEST && request.body === null)
     return { kind: "peer", request: new Request(request, { headers }) };
-  // Our own messages always have a length.
+  // A body without a length counts as too large: Meridian's own messages always have one.
   const length = request.headers.get("content-length") ?? (request.body === null ? 0 : Number.POSITIVE_INFINITY);
   if (!(Number(length) <= INTERNAL_BODY_BYTES)) return refused("too-large");
   const body = await request.arrayBuffer();

@@ -4,9 +4,7 @@
 
 import type { RegionId } from "../runtime/geo/regions.ts";
 
-/** A resource at a configured origin. */
 export interface ProbedUrl {
-  /** The origin's name in the configuration. */
   readonly origin: string;
   /** Path and query. */
   readonly path: string;
@@ -44,7 +42,7 @@ export type ProbedReply = ProbedResponse | ProbeError;
 
 /**
  * The requests that a probe sends for each URL, in order. The command line sends the same ones directly to the origin.
- * Only the last accepts an encoding, because re-encoding weakens ETags. Earlier releases omit the last.
+ * Only the last accepts compression, which weakens ETags. Earlier releases omit it.
  */
 export const PROBE_REQUESTS = [
   { name: "GET", method: "GET", headers: { "accept-encoding": "identity" } },
@@ -69,7 +67,7 @@ export interface UrlProbe {
   readonly override?: { readonly with: ProbedReply[]; readonly without: ProbedReply } | undefined;
 }
 
-/** How many calls a probe managed, and the error that stopped it. Without an error, the probe reached its own limit. */
+/** How many calls a probe made before `error` stopped it. Without an error, the probe ended at its own maximum. */
 export interface ProbedCalls {
   readonly reached: number;
   readonly error?: string | undefined;
@@ -104,8 +102,8 @@ export interface ProbeResults {
   /** When each response to `LIMITS.probeBurst` concurrent HEADs for the last URL arrived, in milliseconds. */
   readonly fetchMillis: number[] | ProbeError;
   /**
-   * Set if the bursts for `callsAtOnce` and `fetchMillis` were each split between two requests, to tell a limit per
-   * request from one per object. Absent up to release 0.20.0.
+   * Set if the concurrent calls for `callsAtOnce` and `fetchMillis` came from two requests. That shows whether a
+   * connection limit is per request or per object. Absent up to release 0.20.0.
    */
   readonly splitsBursts?: true;
   /** The result for each probed URL, in the order requested. */
@@ -124,10 +122,9 @@ export type RegionTimes = { readonly region: RegionId } & (HeadTimes | ProbeErro
 
 /** An origin's response times from each region that may be its shield. */
 export interface OriginTimes {
-  /** The origin's name in the configuration. */
   readonly origin: string;
   readonly shield: RegionId;
-  /** The setting that would select another shield. */
+  /** Which setting of the origin determines its shield. */
   readonly decidedBy: "place" | "shield";
   readonly regions: RegionTimes[];
 }

@@ -9,13 +9,13 @@ import { ownRegion } from "./nodes.worker.ts";
  */
 const METER_COLLECT_MILLIS = 5_000;
 /**
- * How long an edge waits for a request to carry its counts before it pushes them itself. The platform ends background
- * work after 30 s.
+ * How long an edge waits for a request to a shard that can carry its metrics, before it sends them separately. The
+ * platform ends background work after 30 s.
  */
 export const EDGE_QUIET_MILLIS = 20_000;
 /**
- * How long a request's count may take to reach a deployed meter: the edge's wait, the meter's wait, and one collection
- * to spare.
+ * How long a request may take to appear in a deployment's metrics: `EDGE_QUIET_MILLIS`, the meter's polling interval,
+ * and one interval to spare.
  */
 export const COUNTS_DEPLOYED_MILLIS = EDGE_QUIET_MILLIS + 2 * METER_COLLECT_MILLIS;
 /**
@@ -24,10 +24,9 @@ export const COUNTS_DEPLOYED_MILLIS = EDGE_QUIET_MILLIS + 2 * METER_COLLECT_MILL
  */
 const COUNTS_LOCAL_MILLIS = 1_000;
 
-/** How long a meter waits before it collects counts from shards, in milliseconds. */
 export const collectMillis = (env: Environment): number =>
   ownRegion(env) === undefined ? METER_COLLECT_MILLIS : COUNTS_LOCAL_MILLIS;
 
-/** How long an edge waits for a request with which it can send its counts, in milliseconds. */
+/** How long an edge waits for a request to a shard that can carry its metrics. */
 export const quietMillis = (env: Environment): number =>
   ownRegion(env) === undefined ? EDGE_QUIET_MILLIS : COUNTS_LOCAL_MILLIS;

@@ -19,14 +19,13 @@ interface Address {
 }
 
 /**
- * An origin's key in `LinkedOrigins`. It includes the address, so that a request under the previous version still
+ * An origin's key in `LinkedOrigins`. It includes the address, so that a request under the previous configuration still
  * reaches the previous server.
  */
 export const linkKey = (name: string, { url, host = "" }: Address): string => `${name} ${url} ${host}`;
 
 let linked: LinkedOrigins | undefined;
 
-/** Replaces this isolate's table of the origins' bindings. */
 export function setLinkedOrigins(origins: LinkedOrigins): void {
   linked = origins;
 }

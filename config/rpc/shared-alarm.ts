@@ -15,9 +15,9 @@ export interface AlarmPorts {
 
 export class SharedAlarm {
   readonly #ports: AlarmPorts;
-  /** When the work is due. Initially it is due at once, because an earlier instance may have set an alarm for it. */
+  /** When `work` is due. Initially that is at once, because an earlier instance may have scheduled it. */
   #dueAt: EpochMillis | undefined = epochMillis(0);
-  /** Whether the alarm is currently set for delayed calls rather than for the work. */
+  /** Whether the alarm is set to reset the call depth (call-depth.ts) rather than for `work`. */
   #isBorrowed = false;
   /** The work in progress, until an alarm handler has seen it finish. */
   #running: Promise<void> | undefined;
@@ -37,7 +37,7 @@ export class SharedAlarm {
   borrow(): void {
     if (this.#isBorrowed) return;
     this.#isBorrowed = true;
-    // The clock may still show the time of the running alarm, and setting that again would change nothing.
+    // Add a millisecond: setting the time of the alarm that is running would have no effect.
     this.#ports.setAlarm(addMillis(this.#ports.now(), millis(1)));
     this.#endHandler();
   }

@@ -11,7 +11,6 @@ import { within } from "../runtime/time/timers.worker.ts";
 import type { ReceiverSecret } from "../schema/telemetry-schema.ts";
 import { type Environment, secretNamed } from "./environment.worker.ts";
 
-/** The most redirects that one delivery follows. */
 const EXPORT_REDIRECTS = 3;
 
 /**
@@ -36,7 +35,7 @@ export interface ReceiverProtocol {
   readonly partialSuccessOf?: (body: string) => PartialSuccess | undefined;
 }
 
-/** Whether a status is Cloudflare's report of a failed connection. Without its network, `fetch` would throw instead. */
+/** Whether a status is Cloudflare's report of a failed connection. Outside Cloudflare, `fetch` would throw instead. */
 const isFailedConnection = (status: number): boolean => status >= 520 && status <= 530;
 
 /** Posts a compressed text, and waits for at most `exportSendMillis`. Never rejects. */
@@ -52,7 +51,7 @@ export async function post(
     const isOwn = new URL(url).origin === new URL(to).origin;
     const headers = { ...ownHeaders, "user-agent": USER_AGENT, "content-encoding": "gzip", ...(isOwn && secret) };
     const response = await fetch(url, { method: "POST", body, headers, signal, redirect: "manual" });
-    // Other redirects would turn the request into a GET without the batch.
+    // Redirects other than 307 and 308 would turn the request into a GET without the batch.
     const location = [307, 308].includes(response.status) ? response.headers.get("location") : null;
     if (location === null || redirects === EXPORT_REDIRECTS) return response;
     await response.body?.cancel();
