@@ -13,12 +13,13 @@ import { hostPattern } from "./route-parts.ts";
 import { cookieName, countryList, distinctHeaders, headerName, headerNameUnless, rule, secretName } from "./rules.ts";
 
 /**
- * The most path redirects in one list: enough for all pages of a site that has moved. They are looked up, not tried in
- * turn.
+ * The maximum number of path redirects in one list: enough for all pages of a site that has moved. They are looked up,
+ * not tried in turn.
  */
 export const REDIRECT_PATHS = 20_000;
 /**
- * The most networks in one list of `access`. Lookups are fast, but each instance of the Worker first sorts the list.
+ * The maximum number of networks in one list of `access`. Lookups are fast, but each instance of the Worker first sorts
+ * the list.
  */
 export const ACCESS_NETWORKS = 5_000;
 /** The maximum length of a header value that an action sets: what common servers accept in one line, with a margin. */
@@ -80,7 +81,7 @@ const pathOrUrl = z
   .string()
   .max(1024)
   .regex(
-    // The host must be complete before the "*", or clients could choose it.
+    // A "*" is allowed only in the path, or clients could choose the target host.
     new RegExp(String.raw`^(?:https?://[A-Za-z0-9.:[\]_\-]+(?:${PATH})?|${PATH})(?:[?#][^*\s\p{Surrogate}]*)?$`, "u"),
     'a path ("/b", "/b?c=1#d") or a URL ("https://other.example/b/*"), without spaces; a "*" can only end its path',
   );
@@ -103,7 +104,7 @@ const namesRecipient = rule(
 );
 const leadsAway = rule(({ from, to }: FromTo) => {
   const target = to.replace(/[?#].*/, "");
-  // A client resolves dot segments, so it would never arrive at such a target.
+  // A target with `.` or `..` loops too: the client resolves them, and is redirected again.
   const loops = target === from || sparedBy({ from, to }).some((spared) => /\/\.\.?(?:[/*]|$)/.test(spared));
   return loops ? `must lead away from ${from}, or the redirect would loop` : undefined;
 }, "to");
@@ -221,7 +222,7 @@ export const actionsSchema = z.strictObject({
     .optional(),
   /**
    * Only requests with a password are served (HTTP basic authentication, with any user name). Neither the cache nor the
-   * origin sees it.
+   * origin sees the password.
    */
   password: z
     .strictObject({
@@ -315,7 +316,6 @@ export const actionsSchema = z.strictObject({
     .optional(),
 });
 
-/** A route's actions with their defaults. */
 export type Actions = z.output<typeof actionsSchema>;
 
 type WithSwitches<Of> = { [Name in keyof Of]: Of[Name] | false };

@@ -8,7 +8,7 @@ import { LIMITS } from "../limits.ts";
 import { whyReserved } from "./reserved-headers.ts";
 import { cookieName, countryList, distinctHeaders, headerNameUnless, name, rule } from "./rules.ts";
 
-/** The maximum length of a pattern in a route's conditions: more than programs use to identify themselves. */
+/** The maximum length of a pattern in a route's conditions: more than a typical User-Agent. */
 export const CONDITION_CHARACTERS = 256;
 
 /** Classes of devices, by a client's own headers (edge/request/device.ts). */
@@ -43,7 +43,7 @@ const shareSchema = z
     rule(({ from, to }) => (from < to ? undefined : `must be greater than \`from\`, which is ${from}`), "to"),
   );
 
-/** All given conditions must hold. Texts are compared without regard to case. */
+/** A route's `match.when`. All conditions must hold, and texts are compared ignoring case. */
 export const conditionsSchema = z
   .strictObject({
     fields: z.record(headerNameUnless(whyNoCondition), patterns).superRefine(distinctHeaders).optional(),

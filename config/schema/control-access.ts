@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 
-/** The most grants in `controlAccess`. Each request of a logged-in person is compared with them. */
+/** The maximum number of grants in `controlAccess`. Each request of a logged-in person is compared with them. */
 export const ACCESS_GRANTS = 256;
 
 /**

@@ -21,7 +21,7 @@ export function methodsCovered(wide: readonly string[] | undefined, narrow: read
   return narrow?.every((method) => taken.has(method)) ?? false;
 }
 
-/** Maps patterns to values, their owners, and finds the patterns that cover a given one. */
+/** Stores a value (its *owner*) for each pattern, and finds the patterns that match all that a given one does. */
 export class PatternIndex<Owner> {
   readonly #owners = new Map<string, Owner>();
   /** The lengths of the wildcard patterns, without their `*`. */
@@ -36,12 +36,12 @@ export class PatternIndex<Owner> {
     return this.#owners.has(pattern);
   }
 
-  /** The owner of a pattern that matches everything that `pattern` matches. */
+  /** The value of a stored pattern that matches everything that `pattern` matches. */
   covering(pattern: string): Owner | undefined {
     return this.allCovering(pattern)[0];
   }
 
-  /** The owners of all patterns that match everything that `pattern` matches. */
+  /** The values of all stored patterns that match everything that `pattern` matches. */
   allCovering(pattern: string): Owner[] {
     const wider = [...this.#lengths].flatMap((length) => [
       `${pattern.slice(0, length)}*`,

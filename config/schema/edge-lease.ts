@@ -4,7 +4,6 @@
 import { LIMITS } from "../limits.ts";
 import { type Millis, millis } from "../runtime/units.ts";
 
-/** A route with defaults, or as it was written. */
 interface Leasing {
   readonly edgeLeaseSeconds?: number | undefined;
 }
@@ -16,8 +15,8 @@ export function longLeaseOf({ edgeLeaseSeconds = 0 }: Leasing): Millis | undefin
 }
 
 /**
- * The longest lease that hubs permit, and so must wait for; undefined if no route has a long one. That is the routes'
- * longest lease plus `dataCentreSkewMillis`, which an isolate deducts from another's lease. It never exceeds the
+ * The longest edge lease that hubs permit, which purges must wait out; undefined if no route has a long lease. It is
+ * the routes' longest lease plus `dataCentreSkewMillis`, which isolates deduct from shared leases. It never exceeds the
  * maximum of `edgeLeaseSeconds`.
  */
 export function permittedLeaseOf(routes: readonly Leasing[]): Millis | undefined {

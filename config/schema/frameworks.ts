@@ -4,7 +4,7 @@
 // Router (`.data`), Astro, Hugo.
 
 interface Preset {
-  /** Headers that distinguish pages from their data. */
+  /** Request headers that select another response for the same URL, such as JSON instead of HTML. */
   readonly variantHeaders: readonly string[];
   /** Cookies of previews, logged-in users and carts; a `*` at the end stands for any rest of the name. */
   readonly bypassCookies: readonly string[];
@@ -39,12 +39,12 @@ export const FRAMEWORKS: Readonly<Record<Framework, Preset>> = {
     ],
     bypassCookies: [],
   },
-  // Fragments of pages, selected by headers that the script sends.
+  // htmx requests fragments of pages with these headers.
   htmx: {
     variantHeaders: ["HX-Request", "HX-Boosted", "HX-Target", "HX-History-Restore-Request"],
     bypassCookies: [],
   },
-  // Pages for logged-in users, for authors of pending comments, for password-protected posts, and for carts.
+  // These cookies mark logins, pending comments, unlocked posts and carts.
   wordpress: {
     variantHeaders: [],
     bypassCookies: [
@@ -58,7 +58,7 @@ export const FRAMEWORKS: Readonly<Record<Framework, Preset>> = {
   },
 };
 
-/** Frameworks that take their own name from `X-Forwarded-Host` without being configured to. */
+/** Frameworks that take the site's host name from `X-Forwarded-Host` without being configured to. */
 export const READS_FORWARDED_HOST: ReadonlySet<Framework | undefined> = new Set(["next", "rails"] as const);
 
 /** A route with its framework's settings added to its own. Idempotent. */

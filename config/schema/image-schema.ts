@@ -15,9 +15,6 @@ export const imagesSchema = z.strictObject({
     .default(["webp"]),
   /** The encoder's quality. A `q` in the URL is ignored. */
   quality: z.int().min(1).max(100).default(75),
-  /**
-   * The most new sizes that each shard of the shield makes in a day (UTC). Making a size again within a month does not
-   * count.
-   */
+  /** How many new sizes each shield shard may make per day (UTC). Making a size again within a month does not count. */
   perDay: z.int().min(0).max(1_000_000).default(1_000),
 });

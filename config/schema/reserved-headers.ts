@@ -34,7 +34,7 @@ const CLAIMS: ReadonlySet<string> = new Set([
   "x-original-forwarded-for",
   "true-client-ip",
   "fastly-client-ip",
-  // CGI turns it into HTTP_PROXY, which many HTTP clients on servers use as their own proxy.
+  // CGI turns this header into HTTP_PROXY, which many HTTP clients on servers use as their own proxy.
   "proxy",
 ]);
 
@@ -45,8 +45,7 @@ const CLAIMS: ReadonlySet<string> = new Set([
 export const asGatewaysRead = (name: string): string => name.replace(/[^0-9a-z]/g, "-");
 
 /**
- * Whether a client's header could be mistaken for `own`, a lower-case name that only Meridian may set: directly, or in
- * the spelling that gateways forward.
+ * Whether a client's header `name` equals Meridian's header `own` for a gateway such as CGI, which treats `_` as `-`.
  */
 export const readsAs = (name: string, own: string): boolean => asGatewaysRead(name) === asGatewaysRead(own);
 

@@ -14,7 +14,6 @@ export const CLOSING = ["access", "password", "signed", "jwt"] as const;
 
 type Guard = (typeof CLOSING)[number];
 
-/** A route's paths in their normal form. */
 export const pathsOf = memoizedFor(({ match }: Route): readonly string[] => match.paths?.map(normalizePart) ?? ["/*"]);
 
 /** Whether some text matches both patterns. A prefix and a suffix, such as `/a/*` and `*.jpg`, always overlap. */
@@ -55,10 +54,7 @@ const textOf = memoizedFor((rule: object): string => JSON.stringify(rule));
 export const isSameRule = (one: object | undefined, other: object | undefined): boolean =>
   (one && textOf(one)) === (other && textOf(other));
 
-/**
- * A route's actions that deny access, including site-wide ones. The key is the action's name and JSON, so equal actions
- * have equal keys.
- */
+/** A route's actions that deny access, including site-wide ones. The map's key is an action's name plus its JSON. */
 const guardsOf = memoizedFor((route: Route): ReadonlyMap<string, Guard> => {
   const guardsIn = (actions: Actions) =>
     CLOSING.flatMap((name) => (actions[name] ? [[name + textOf(actions[name]), name] as const] : []));
@@ -70,8 +66,8 @@ const demandsCredentials = memoizedFor((route: Route): boolean =>
 );
 
 /**
- * The protections that a request loses if the route `to` handles it instead of `from`. One kind of credentials may
- * replace another.
+ * The protections that a request loses if the route `to` handles it instead of `from`. Replacing one credential check
+ * by another, such as `password` by `jwt`, is no loss.
  */
 export function lostProtections(from: Route, to: Route): (Guard | "residency")[] {
   const lost = new Set<Guard>();

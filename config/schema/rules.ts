@@ -24,11 +24,10 @@ export const rule =
   <Value>(whyNot: (value: Value) => string | undefined, ...path: PropertyKey[]) =>
   (value: Value, context: z.core.$RefinementCtx): void => {
     const message = whyNot(value);
-    // A copy, because zod extends the path in place.
+    // Copy `path`, because zod extends it in place.
     if (message !== undefined) context.addIssue({ code: "custom", message, path: [...path] });
   };
 
-/** A region, by its location hint. */
 export const regionId = z.enum(REGION_IDS);
 export const coordinates = z.strictObject({
   latitude: z.number().min(-90).max(90),
@@ -45,8 +44,8 @@ export const durationSeconds = z.number().min(0).max(31_536_000);
 const TAKEN = /^(?:SHARD|HUB|METER|GEO|VERSION|CLUSTER_KEY|API_TOKENS|MERIDIAN_.*|PEER_.*)$/;
 
 /**
- * The name of a secret in the environment. Meridian's own secrets are excluded, because the configuration says to whom
- * a secret is sent, and tokens of the scope `config` change it at run time.
+ * The name of a secret in the environment. Meridian's own secrets are excluded, or whoever may change the configuration
+ * could have them sent elsewhere.
  */
 export const secretName = z
   .string()
@@ -63,7 +62,6 @@ export const secretNameInAnyCase = z
     'must be the name of a separate secret in the environment, such as "ORIGIN_KEY"',
   );
 
-/** A header name as the configuration writes it. */
 export const headerName = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]{1,64}$/, "a field name (RFC 9110 section 5.1)");
 
 /**
@@ -81,7 +79,7 @@ function whyMistaken(text: string): string | undefined {
   return MISTAKEN_CODES.has(code) ? `must not be ${code}: ${MISTAKEN_CODES.get(code)}` : undefined;
 }
 
-/** A text that names a country. A commonly mistaken code is refused with the right one, before any other check. */
+/** The schema of a country's code. A common mistake, such as UK for GB, gets its own error before any other check. */
 export const countryText = z
   .string()
   .refine((text) => whyMistaken(text) === undefined, { error: ({ input }) => whyMistaken(String(input)), abort: true });
@@ -105,7 +103,6 @@ export const countryList = z
  */
 export const isListable = (name: string): boolean => /^[!-~]+$/.test(name) && !/[=;,*"\\]/.test(name);
 
-/** A cookie's name as the configuration writes it. */
 export const cookieName = z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/, "a cookie's name (RFC 6265)");
 
 /** A header name, unless `whyNot` has a reason against it. `whyNot` gets the name in lower case. */

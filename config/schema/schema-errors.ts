@@ -52,13 +52,13 @@ function describe(issue: Issue, path: Path, schema: z.ZodType, input: unknown): 
       return at(`${missing}must be ${expectation(issue)}${fields}`);
     }
     case "invalid_union": {
-      // If the value resembles one alternative, only that one is checked; otherwise all alternatives are listed.
+      // If the value has the shape of just one union member, report that member's errors; otherwise list all members.
       const fitting = isSwitch(issue.errors.at(-1))
         ? issue.errors.slice(0, -1)
         : issue.errors.filter((branch) => branch.every((inner) => inner.path.length > 0));
       const only = fitting.length === 1 ? fitting[0] : undefined;
       if (only !== undefined) return only.flatMap((inner) => describe(inner, [...path, ...inner.path], schema, input));
-      // A typo in a field's name makes an object resemble no alternative.
+      // Check for misspelt fields, which make an object fit no member of the union.
       const known = knownFields(schema, path);
       const unknown = issue.errors.flat().flatMap((inner) => (inner.code === "unrecognized_keys" ? inner.keys : []));
       const typos = [...new Set(unknown)].filter((key) => !known.includes(key) && nearest(key, known) !== undefined);

@@ -2,7 +2,6 @@
 
 import * as z from "zod";
 
-/** The shards of a region: their number, or a weight for each. */
 export const shardsSchema = z.union([
   z.int().min(1).max(256),
   z

@@ -11,8 +11,8 @@ import { configuredShields, originPlace, regionPlace, regionsOf } from "./places
 import type { Config, Origin } from "./schema.ts";
 
 /**
- * How many shields an origin has unless it names more: one, and a fallback. Each adds a message to every invalidation
- * by a POST, PUT or DELETE.
+ * How many shield regions an origin has unless `shield` lists more: one, and a spare. Each adds a message to every
+ * invalidation by a POST, PUT or DELETE.
  */
 const MIN_SHIELDS = 2;
 

@@ -23,7 +23,7 @@ export function withSiteActions<Of extends Pick<Config, "actions" | "routes">>(c
 
 /** Undoes `withSiteActions`: returns the route with only its own actions, including those set to `false`. */
 export function asOwn<Of>(route: Of): Of {
-  // Validation calls this before it has checked the route.
+  // `route` may be any value, because validation calls this first.
   if (!isJsonObject(route) || !isJsonObject(route.actionsFrom) || !isJsonObject(route.actionsFrom.route)) return route;
   const { actionsFrom: _layers, actions: _merged, ...rest } = route;
   const { route: actions } = route.actionsFrom;
@@ -85,7 +85,8 @@ const JOINS: { readonly [Name in keyof Required<Actions>]: (site: Both<Name>, ow
   cors: ownOnly,
   redirect: joinRedirects,
   rewrite: (site, own) => [...own, ...site],
-  // A route's `remove` cancels the site's values only on responses. On requests, it removes only what the client sent.
+  // A route's `response.remove` also cancels headers that the site sets. Its `request.remove` only removes the
+  // client's.
   request: (site, own) => joinHeaders(site, own, []),
   response: (site, own) => joinHeaders(site, own, own.remove ?? []) as Both<"response">,
   errorPages: joinErrorPages,
@@ -102,7 +103,7 @@ function joinRedirects(site: Both<"redirect">, own: Both<"redirect">): Both<"red
   return {
     https: site.https || own.https,
     hosts: own.hosts ? { to: own.hosts.to, from: [...own.hosts.from, ...alike] } : site.hosts,
-    // Joined on demand, or each route would hold a copy of the site's list. `redirectListsOf` copies nothing.
+    // The redirects are joined on demand, or each route would hold a copy of the site's list.
     get paths() {
       return site.paths && own.paths ? [...own.paths, ...site.paths] : (own.paths ?? site.paths);
     },

@@ -5,7 +5,7 @@ import * as z from "zod";
 import { whyReserved } from "./reserved-headers.ts";
 import { headerNameUnless, secretName } from "./rules.ts";
 
-/** The header's name, and the name of the environment's secret that is its value. */
+/** A header for a telemetry receiver: its name, and the secret that holds its value. */
 const receiverSecret = z.strictObject({
   name: headerNameUnless((name) => (name === "authorization" ? undefined : whyReserved(name))),
   secret: secretName,

@@ -47,7 +47,7 @@ export function checkActions(config: Config, report: Report): void {
       ...path,
     );
   }
-  // Any route that has the site's rule can respond to the preflights for the others.
+  // With site-wide `cors`, one route that accepts OPTIONS can respond to all preflights.
   if (config.actions?.cors !== undefined && !config.routes.some(takesPreflights))
     report(NEEDS_OPTIONS, "actions", "cors");
   checkErrorPagesTogether(config, report);
@@ -110,7 +110,7 @@ function checkHeaders({ request, response }: Actions, route: Route, config: Conf
   );
   for (const kind of ["set", "add"] as const) {
     for (const [name, value] of Object.entries(request?.[kind] ?? {})) {
-      // The route may have replaced the site's value.
+      // Skip a site-wide value that the route has replaced.
       if (typeof value !== "string" && inForce?.[kind]?.[name] !== value) continue;
       const lower = name.toLowerCase();
       if (secrets.some((secret) => readsAs(lower, secret))) {

@@ -153,7 +153,7 @@ const forComparison = ({ match, ...route }: Route): Route => ({
 const routeCovering = (earlier: readonly Route[], route: Route): Route | undefined =>
   earlier.find(
     ({ match }) =>
-      // Requests that do not meet the conditions are left to later routes.
+      // A route with conditions never covers another: some requests fail them.
       match.when === undefined &&
       allCovered(match.paths, route.match.paths) &&
       allCovered(match.hosts, route.match.hosts) &&

@@ -7,7 +7,6 @@ import { type Route, routeSchema } from "./schema.ts";
 import { asOwn } from "./site-actions.ts";
 
 const WIDTH = 120;
-/** The indent of a route in a configuration file. */
 const ROUTE_INDENT = "    ";
 
 type Members = Readonly<Record<string, unknown>>;
@@ -30,7 +29,7 @@ export function inline(value: unknown): string {
 /** A member's name, in quotes if it needs them. */
 export const keyOf = (name: string): string => (/^(?:[a-z]\w*|\d+)$/i.test(name) ? name : JSON.stringify(name));
 
-/** An object or an array with a line for each member. Its first line has no indent. */
+/** Formats an object or array as source code, with a line for each member. Its first line has no indent. */
 export function spread(value: object, indent: string): string {
   if (Array.isArray(value)) return `[\n${value.map((one) => `${indent}  ${inline(one)},\n`).join("")}${indent}]`;
   const members = Object.entries(value).map(([name, inner]) => member(name, inner, `${indent}  `));

@@ -35,7 +35,7 @@ type Routes = readonly Route[];
 
 type Rule = keyof Actions | "bypass" | "residency";
 
-/** A later route, and the rules of that route which requests escape by matching an earlier one. */
+/** A route (`later`) whose `rules` requests escape by matching an earlier route. */
 interface Hidden {
   readonly later: Route;
   readonly rules: readonly Rule[];
@@ -69,7 +69,8 @@ function conditionWarning(route: Route, following: Routes, routes: Routes): stri
 function endingsWarning(route: Route, following: Routes, routes: Routes): string | undefined {
   const endings = pathsOf(route).filter((path) => /^\*./.test(path));
   if (endings.length === 0 || isProtected(route)) return undefined;
-  // Search backwards, to name the last guarded route. Moving `route` behind it also protects those before it.
+  // Search backwards for the last route whose access checks are bypassed. Moving `route` behind it fixes the earlier
+  // ones too.
   for (const later of following.toReversed()) {
     const hidden = { later, rules: guardsAvoided(route, later) };
     if (hidden.rules.length === 0 || isWithin(route, later) || !takesRequestsFrom(route, endings, later, routes))
@@ -90,9 +91,9 @@ const guardsAvoided = (route: Route, later: Route): Rule[] =>
     : [];
 
 /**
- * Advises how to move the guarded routes in `passed` before `route`, which matches by file extension. A route that
- * takes requests from a moved one moves too, as /admin/login does with /admin/*, and then handles all files that it
- * matches. Other routes keep their place.
+ * Advises how to move the routes in `passed` that have access checks before `route`, which matches by file extension. A
+ * route that takes requests from a moved one moves too, as /admin/login does with /admin/*, and then handles all files
+ * that it matches. Other routes keep their place.
  */
 function reorderingFor(route: Route, passed: Routes): string {
   const moved: Route[] = [];
@@ -131,8 +132,8 @@ function remedyFor(route: Route, { later, rules }: Hidden, routes: Routes): stri
 }
 
 /**
- * The warning's last clause, which says how to mark the route as an intended exception with `false`. Empty if that
- * would also remove an action that the route has.
+ * The clause of a warning that says how to silence it, by setting actions to `false`. Empty if that would also remove
+ * an action that the route has.
  */
 function exceptionFor(route: Route, { rules }: Hidden): string {
   const actions = rules.filter(isAction);
@@ -162,7 +163,7 @@ function missingRules(route: Route, later: Route): Rule[] {
     ...GUARDING.filter((name) => lacksGuard(route, later, name) && !(isException && ownActionsOf(route)[name])),
     ...(lacksRedirect(route, ownActionsOf(later)) ? (["redirect"] as const) : []),
   ];
-  // Another origin's pages may be cacheable, like those of a static mirror.
+  // A later route's bypass matters only for the same pages. Another origin, such as a static mirror, may be cacheable.
   const hasSamePages = matchesByAccept(route) || (!isException && route.origin === later.origin);
   return [
     ...missingActions.filter((name) => !switchesOff(route, name)),

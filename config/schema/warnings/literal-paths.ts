@@ -8,12 +8,12 @@ import type { Config } from "../schema.ts";
 import { writtenActions } from "../site-actions.ts";
 import { inline } from "../written-route.ts";
 
-/** The most alternatives of a pattern, as in `/(a|b)/*`, that a warning lists. */
+/** How many alternatives of a pattern such as `/(a|b)/*` a warning lists at most. */
 const SPELT_ALTERNATIVES = 32;
 
 /** `(a|b)` or `{a,b}`. */
 const ALTERNATIVES = /\(([^()|]*\|[^()]*)\)|\{([^{},]*,[^{}]*)\}/;
-/** A part that stands for any text: `:id`, `{id}`, `<id>`, `[id]`, `[0-9]`, `\d`, `.+` or `/.*`. */
+/** Matches other tools' wildcards in a path: `:id`, `{id}`, `<id>`, `[id]`, `[0-9]`, `\d`, `.+` or `/.*`. */
 const VARIABLE = /(?<=\/):[a-z_]|\$?\{|<|(?<=\/)\[[^/]*\](?:\/|$)|\(?(?:\[(?:\^|\w-\w)|\\[dws]|\.\+)|(?<=[/_-])\.\*/i;
 /** Matches the separators in a string with several paths, such as `/a, /b`. */
 const BETWEEN_PATHS = /(?:,? +|\||(?<=[a-z]),)(?=\/[^ ])|\|(?=\.)/i;

@@ -12,7 +12,7 @@ import type { Config, Route } from "../schema.ts";
 import { layersOf } from "../site-actions.ts";
 import { inline } from "../written-route.ts";
 
-/** A redirect or a rewrite on one route. `id` is the same for its copies on other routes. */
+/** A redirect or rewrite on one route, and why it never applies, if so. Equal rules on other routes share its `id`. */
 interface CheckedRule {
   readonly id: string;
   readonly place: readonly PropertyKey[];
