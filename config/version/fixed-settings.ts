@@ -5,7 +5,7 @@
 import { isJsonObject } from "../runtime/parse-json.ts";
 import { type Config, configSchema } from "../schema/schema.ts";
 
-/** For each setting, the SHA-256 of its value with all defaults, in hex. */
+/** For each setting that only a deployment can change, the SHA-256 of its value with all defaults, in hex. */
 export type FixedSettings = Readonly<Record<string, string>>;
 
 /** Computes the digests of the settings that cannot change at run time. The order of an object's members is ignored. */

@@ -13,12 +13,11 @@ import { asOwn } from "../schema/site-actions.ts";
  */
 export const SETTINGS_BYTES = 3 * MiB;
 
-/** The length of a text in UTF-8. */
 export function utf8Length(text: string): number {
   let length = text.length;
   for (let index = 0; index < text.length; index++) {
     const unit = text.charCodeAt(index);
-    // Each half of a surrogate pair stands for two bytes.
+    // A surrogate pair takes four bytes in UTF-8, so count two for each half.
     if (unit >= 0x80) length += unit < 0x800 || (unit >= 0xd800 && unit <= 0xdfff) ? 1 : 2;
   }
   return length;
