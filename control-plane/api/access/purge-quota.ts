@@ -12,7 +12,7 @@ import type { EpochMillis, Seconds } from "../../../config/runtime/units.ts";
 import { type ApiProblem, problem } from "../problems.ts";
 import type { AppliedLimit } from "./rate-limit-headers.ts";
 
-/** The most API tokens whose rate-limit buckets an isolate remembers. */
+/** The maximum number of API tokens whose rate-limit buckets an isolate remembers. */
 const API_BUCKETS = 1_024;
 /**
  * Scopes that a token may purge in a burst, and per second on average. One burst fits into a purge set without folding.
@@ -20,8 +20,8 @@ const API_BUCKETS = 1_024;
 export const API_SCOPE_BURST = 20_000;
 export const API_SCOPES_PER_SECOND = 500;
 /**
- * The most scopes that one token may have within their `settleSeconds` (the origin's time to catch up after a purge). A
- * shard can track four times as many.
+ * How many scopes of one token's purges may be settling (`settleSeconds`) at once. A shard can track four times as
+ * many.
  */
 export const API_SETTLE_WINDOWS = 8_192;
 
@@ -43,7 +43,7 @@ export class PurgeQuota {
   readonly #settles = new Map<string, Bucket>();
   readonly #dryRuns = new Map<string, Bucket>();
 
-  /** Charges a dry run of this many scopes, for each of which every shard searches its store. */
+  /** Charges a dry run to the token's quota, because every shard searches its store for each scope. */
   takeForDryRun(token: string, scopes: number, now: EpochMillis): QuotaTaken {
     const { kind, bucket } = takeFrom(this.#dryRuns.get(token), SCOPES, now, scopes);
     const limits: AppliedLimit[] = [{ name: "scopes", rate: SCOPES, bucket }];

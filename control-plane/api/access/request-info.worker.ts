@@ -16,7 +16,7 @@ export function addLimit(context: Context, ...limits: readonly AppliedLimit[]): 
 /** The requester's token name and IP address. The name is empty without a valid token. */
 export function requesterOf({ localMode }: Pick<ControlPorts, "localMode">, context: Context): Requested {
   const by = (context.get("token") as TokenRecord | undefined)?.name ?? "";
-  // Only Cloudflare's edge sets this header. A local client could send anything.
+  // Only Cloudflare's `CF-Connecting-IP` is trustworthy: a local client could forge it.
   const client = localMode ? undefined : context.req.header("cf-connecting-ip")?.slice(0, 64);
   return { by, client };
 }

@@ -13,7 +13,7 @@ export type TeamMember =
   | { readonly kind: "admitted"; readonly token: TokenRecord }
   | { readonly kind: "refused"; readonly problem: ApiProblem };
 
-/** Checks a signed token: `TokenChecker.check`. */
+/** Verifies a JSON Web Token, like `TokenChecker.check`. */
 export type CheckToken = (token: string, issuer: TokenIssuer) => Promise<CheckedToken>;
 
 /**
