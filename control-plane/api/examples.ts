@@ -1,7 +1,7 @@
 // One example of each of the API's responses, for the OpenAPI document. A test validates each against its schema. The
 // values are invented, and belong together: one purge of one tag in a deployment of two regions.
 
-/** Derived from the cluster key "an example's cluster key": the signature below is valid. */
+/** The public key that verifies the example receipt, derived from the cluster key "an example's cluster key". */
 const KEY = {
   kty: "OKP",
   crv: "Ed25519",

@@ -4,8 +4,8 @@ export const API_LIMITS = {
   /** How long the API waits for a hub, beyond the command's own wait, before it tries another region's. */
   hubResponseMillis: 5_000,
   /**
-   * A purge by tag gets a warning if the meters have never seen a tag. This is how long its response may wait for them:
-   * a round trip to the farthest region. The purge itself does not wait.
+   * How long a purge's response may wait for the meters, to warn if they have never seen a tag. It allows a round trip
+   * to the farthest region. The purge itself does not wait.
    */
   tagWarningMillis: 400,
   /**
@@ -15,6 +15,8 @@ export const API_LIMITS = {
   tokenListMillis: 1_000,
   /** How long a token that is created at run time is valid by default. */
   tokenSecondsDefault: 90 * 86_400,
-  /** Requests that a token may make per second on average, per isolate: a dashboard makes two. */
+  /**
+   * Requests that a token may make per second on average, per isolate: an open dashboard makes two or three a second.
+   */
   apiRequestsPerSecond: 50,
 } as const;

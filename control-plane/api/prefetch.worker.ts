@@ -19,8 +19,8 @@ import { type Call, type Mount, mount, problemResponse } from "./route.worker.ts
 import { ROUTES } from "./routes.ts";
 
 /**
- * The most fetches that a prefetch runs at once. A Worker can await only six responses at a time, and visitors'
- * requests have priority.
+ * The maximum number of fetches that a prefetch runs at once. A Worker can await only six responses at a time, and
+ * visitors' requests have priority.
  */
 export const PREFETCH_CONCURRENCY = 4;
 
@@ -55,7 +55,6 @@ async function respond(on: Mount, call: Call<unknown>): Promise<Response> {
   );
 }
 
-/** `PREFETCH_CONCURRENCY`, or the lowest `maxConcurrent` of any origin if that is less. */
 const concurrencyFor = ({ config }: ControlPorts): number =>
   Math.min(PREFETCH_CONCURRENCY, ...Object.values(config.origins).map(({ maxConcurrent }) => maxConcurrent));
 

@@ -18,7 +18,7 @@ export interface ApiRoute {
   readonly path: string;
   /** A short imperative, such as "List tokens". */
   readonly summary: string;
-  /** What the summary leaves out, in whole sentences. */
+  /** Details beyond `summary`, in whole sentences. */
   readonly description?: string;
   /** The scopes of which a token needs one. `public` routes need no token. */
   readonly access: readonly AccessScope[] | "public";
@@ -29,7 +29,7 @@ export interface ApiRoute {
   readonly isForAllHosts?: true;
   readonly query?: z.ZodObject;
   readonly parameters?: z.ZodObject;
-  /** A JSON body. The schema has an `id`, its name among the document's components. */
+  /** The schema of the JSON request body. It needs an `id`, its name among the OpenAPI components. */
   readonly body?: z.ZodType;
   /** Successful responses, by status. */
   readonly responses: Readonly<Record<number, RouteResponse>>;
@@ -57,7 +57,7 @@ type JsonOf<Declared> = Declared extends {
   ? OutputOf<Schema>
   : never;
 
-/** A route's query as its handler reads it. */
+/** The type of a route's parsed query. */
 export type QueryOf<R extends ApiRoute> = OutputOf<R["query"]>;
 /** A route's JSON response, over all success statuses. */
 export type ResponseOf<R extends ApiRoute> = JsonOf<R["responses"][keyof R["responses"]]>;

@@ -40,7 +40,6 @@ export interface Call<Query> {
 /** The state that all routes share: the application, its ports and the tokens' rate limits. */
 export interface Mount extends Admitting {
   readonly app: ControlApp;
-  /** The routes mounted so far, for the OpenAPI document. */
   readonly routes: ApiRoute[];
   readonly quota: PurgeQuota;
   readonly tagWarning: TagWarning;
@@ -78,7 +77,7 @@ const queryOf = ({ req }: Context): Readonly<Record<string, unknown>> =>
     Object.entries(req.queries()).map(([name, values]) => [name, values.length > 1 ? values : values[0]]),
   );
 
-/** Admits tokens with one of these scopes. */
+/** Middleware that admits tokens with one of the scopes `access`. */
 const admitting =
   (on: Mount, access: readonly AccessScope[]): MiddlewareHandler<ControlEnv> =>
   async (context, next) => {
@@ -99,7 +98,6 @@ function invalidQuery({ req }: Context, { issues: [issue] }: z.ZodError): Respon
 export const noSuchRegion = (regions: readonly string[]): Response =>
   problemResponse(problem("no-such-region", `the regions are ${regions.join(", ")}`));
 
-/** A problem as a response (RFC 9457 section 3). */
 export const problemResponse = (what: ApiProblem, headers: Readonly<Record<string, string>> = {}): Response =>
   new Response(JSON.stringify(what), {
     status: what.status,
