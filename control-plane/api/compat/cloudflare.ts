@@ -26,8 +26,8 @@ const bodySchema = z.strictObject({
 });
 
 /**
- * Reads the text of a body. `severity` is soft for `invalidate_cache`. Problems: malformed-body, too-many-scopes,
- * invalid-body.
+ * Parses the body of Cloudflare's purge call. `severity` is soft for `invalidate_cache`. Problems: malformed-body,
+ * too-many-scopes, invalid-body.
  */
 export function readCloudflarePurge(text: string, severity: "soft" | "hard", aliases: Config["aliases"]): PurgeBody {
   const json = readJson(text);

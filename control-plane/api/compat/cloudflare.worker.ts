@@ -14,8 +14,8 @@ import { purgeCompatibly } from "./purge.worker.ts";
 const ZONE = "/client/v4/zones/:zone";
 
 /**
- * Mounts both calls and the look-up of a zone, and responds in Cloudflare's format for every other path under
- * /client/v4.
+ * Mounts `purge_cache`, `invalidate_cache` and the zone look-up, and responds in Cloudflare's format for every other
+ * path under /client/v4.
  */
 export function mountCloudflare(on: Mount): void {
   on.app.on("GET", ["/client/v4/zones", "/client/v4/zones/"], (context) => findZone(on, context));

@@ -45,7 +45,7 @@ export function readFastlyPurge(call: FastlyPurge, soft: boolean, aliases: Confi
 /** Turns `https://host/path`, `//host/path` or `host/path` into `//host/path`. */
 const withoutScheme = (target: string): string => `//${target.replace(/^(?:https?:)?\/*/i, "")}`;
 
-/** The keys of the body and of the header `Surrogate-Key`, each once. */
+/** Returns the distinct surrogate keys from a request's body and `Surrogate-Key` header. */
 function readKeys(body: string, header: string | undefined): Result<readonly string[]> {
   const listed = (header ?? "").split(/ +/).filter((key) => key !== "");
   if (body.trim() === "") return named(listed);

@@ -12,7 +12,7 @@ import type { Mount } from "../route.worker.ts";
 import { type FastlyPurge, fastlyProblem, readFastlyPurge } from "./fastly.ts";
 import { purgeCompatibly } from "./purge.worker.ts";
 
-/** Mounts the calls, and responds in Fastly's format for every other path under /service and /purge. */
+/** Mounts Fastly's purge calls, and responds in Fastly's format for every other path under /service and /purge. */
 export function mountFastly(on: Mount): void {
   const { app } = on;
   app.get("/service/:service", (context) => describeService(on, context));
