@@ -31,7 +31,7 @@ export async function countedTops(ports: ControlPorts): Promise<CountedTops> {
 /** Returns all regions' tops, and the advice based on them. With the URL `about`, only advice on its path. */
 export async function advisedTops(ports: ControlPorts, token: TokenRecord, about?: string): Promise<AdvisedTops> {
   const { tops, missing, results } = await countedTops(ports);
-  // Advice on one URL is an optional part of another response, so a daily limit must not fail that call.
+  // Advice on one URL is optional, so Cloudflare's daily limits must not fail the API call that includes it.
   if (about === undefined) throwIfAllStopped(results);
   const [path = ""] = about?.split("?") ?? [];
   const isMissed = (start: string): boolean =>
@@ -46,7 +46,7 @@ export async function advisedTops(ports: ControlPorts, token: TokenRecord, about
   ]);
   const routes = config?.routes ?? [];
   // Whether a purge came from a program such as a CMS. The requester's own purges count as manual, and a route's
-  // (`route:`) are only for single writes or edits.
+  // automatic purges (`route:`) cover only single writes or edits.
   const isOfProgram = ({ by }: { readonly by: string }): boolean => by !== token.name && !by.startsWith("route:");
   const isPurged = purges.kind === "response" && purges.body.purges.some(isOfProgram);
   const evidence = trafficEvidence(tops, { routes, isPurged, now: ports.now() });

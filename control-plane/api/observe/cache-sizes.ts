@@ -15,8 +15,8 @@ const MIN_FRESH_SHARE = 0.1;
 /** A cache that is this full is listed even if it has evicted nothing. */
 const NEARLY_FULL = 0.9;
 /**
- * Raising `memoryMiB` to its maximum is advised only if that adds this much capacity. The default must not qualify: it
- * is 2.5 MiB below the maximum, and lends up to 9 MiB to other uses, as the maximum would.
+ * Raising `memoryMiB` to its maximum is advised only if the cache gains this much. The default setting must not
+ * qualify, although its reported capacity can be 11.5 MiB lower: 2.5 by the setting, and 9 in temporary use elsewhere.
  */
 const MIN_MEMORY_GAIN = 12 * MiB;
 
@@ -77,7 +77,7 @@ export function costsFetches({ region, cache, verdict }: CacheRow, rows: readonl
 export interface NotableCaches {
   /** The caches that evict or are nearly full, the undersized ones first. */
   readonly rows: readonly CacheRow[];
-  /** A sentence about the unlisted caches, if there are any. */
+  /** A sentence about the caches that are not in `rows`, if there are any. */
   readonly rest: string | undefined;
 }
 
@@ -92,8 +92,8 @@ export function notableCaches(all: readonly CacheRow[]): NotableCaches {
 }
 
 /**
- * Whether raising `memoryMiB` is worthwhile. All regions share the setting, so this checks the largest reported
- * capacity, from which other uses have borrowed the least memory.
+ * Whether raising `memoryMiB` is worthwhile. It checks the largest capacity that any region reports, because all share
+ * the setting, and a capacity can shrink temporarily.
  */
 function canMemoryGrow(rows: readonly CacheRow[]): boolean {
   const capacities = rows.flatMap(({ cache, fill }) => (cache === "memory" && fill ? fill.capacityBytes : []));

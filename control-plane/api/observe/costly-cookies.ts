@@ -109,8 +109,7 @@ function countsOf(sum: (what: CookieCount) => number): CookieCounts {
     same: Math.round(sum("same")),
     different: lasting(sum("different")),
     unknown: Math.round(sum("unknown")),
-    // Subtracts `different`, because a cookie value that is known to change the page misses with the cause `cookie`,
-    // but is still compared.
+    // Misses with the cause `cookie` include compared requests whose page differed, so those are subtracted.
     notCompared: lasting(sum("cookie") - sum("different")),
     asLogin: lasting(sum("bypass-cookie")),
   };
@@ -129,7 +128,7 @@ function patternsOf(names: readonly string[]): ReadonlyMap<string, string> {
   const families = groupBy(names, prefixOf).filter(
     ([prefix, members]) =>
       members.length >= NAMES_OF_A_PATTERN &&
-      // `__Host-` or `__Secure-` alone is no pattern: these instruct browsers, and login cookies have them too.
+      // `__Host-` or `__Secure-` alone is no pattern: these standard prefixes also begin login cookies' names.
       /[a-z]/i.test(prefix.replace(/^__(?:host|secure)-/i, "")) &&
       names.filter((name) => name.startsWith(prefix)).length === members.length,
   );

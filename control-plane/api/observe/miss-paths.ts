@@ -9,8 +9,8 @@ import { shieldsBefore } from "../../../config/schema/shields.ts";
 import type { MissPath, MissPaths } from "./miss-paths-schema.ts";
 
 /**
- * The most miss paths (from regions through shields to an origin) that are listed. Every route's `residency` may add
- * one, and the dashboard reads all with each refresh.
+ * The maximum number of miss paths (from regions through shields to an origin) that are listed. Every route's
+ * `residency` may add one, and the dashboard reads all with each refresh.
  */
 export const MAX_MISS_PATHS = 100;
 

@@ -71,14 +71,14 @@ export function mountObservation(on: Mount): void {
       content: query.content,
       headers: query.fields === undefined ? undefined : headersIn(query.fields),
     });
-    // The token's limits are checked again, because the edge has replaced any alias by its site's host.
+    // Checks the token's limits against the explained URL, in which a host alias has been resolved.
     if (isOutside(explained.kind === "invalid" ? query.url : explained.explanation.url))
       return problemResponse(outside);
     if (explained.kind === "invalid") {
       return problemResponse(problem("malformed-query", `${explained.parameter}: ${explained.detail}`));
     }
     const { explanation } = explained;
-    // Advice comes from other visitors' misses, and says nothing about a request that reaches no cache.
+    // A request that the edge itself redirects or refuses reaches no cache, so it gets no caching advice.
     if (explanation.edgeAnswer !== undefined) return Response.json(explanation);
     const [meters, { advice, tops }] = await Promise.all([
       callAll<MeterTotals>(ports, ports.meter, { path: "/totals" }),

@@ -10,9 +10,9 @@ import { isRefusal, mainCauseOf, recentRequestsOf, type TopCounts } from "../../
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { pathStart } from "../../../config/runtime/url/normal-url.ts";
 
-/** Errors in a row after which a URL is broken. Visitors return to a URL, and a scanner tries each once or twice. */
+/** A URL counts as broken after this many consecutive errors. A scanner tries each URL only once or twice. */
 const REPEATED = 3;
-/** The fewest errors for reporting that most of a host's requests fail. */
+/** The minimum number of errors before a host is reported as mostly failing. */
 const MIN_ERRORS = 5;
 /** A URL without requests for this long is not evaluated, unless it is a home page. */
 const WINDOW_MILLIS = 900_000;
@@ -22,8 +22,8 @@ const WINDOW_MILLIS = 900_000;
  */
 const PROBE = /\.(?!html?\??$)/;
 /**
- * Matches top-level paths that are masked because they look random: scanners invent such names, and all share one row.
- * Masked paths in a folder are more likely products.
+ * Matches top-level paths that the statistics mask as random-looking, which scanners invent. Masked paths in a folder
+ * are more likely products.
  */
 const MADE_UP = new RegExp(`^/${MASK}[^/]*$`);
 
@@ -88,8 +88,8 @@ const failedOf = (row: Row): number =>
 const servedOf = (row: Row): number => (row.failedInRow > 0 && failsForAll(row) ? 0 : row.weight - failedOf(row));
 
 /**
- * Returns a host's rows without the refusals (such as 403) of its most refused client, so that one client raises no
- * alert. They stay if the origin has refused the host's only visitor.
+ * Returns a host's URL statistics without the refusals (such as 403) of its most refused client, so that one client
+ * raises no alert. Nothing is removed if the origin refused the host's only visitor.
  */
 function withoutOneClient(rows: readonly Row[]): readonly Row[] {
   const lone = rows.filter(({ status, refused }) => isRefusal(status) && hasOneAddress(refused));
@@ -139,7 +139,7 @@ function failingMajority(rows: readonly Row[], servedPerListed: number, now: Epo
 function failingFirstPage(rows: readonly Row[]): Row | undefined {
   const first = rows.find(({ path, failedInRow }) => path === "/" && failedInRow > 0);
   if (first?.hasWorked) return first.failedInRow >= REPEATED && failsForAll(first) ? first : undefined;
-  // An API or a host for files need not have a home page.
+  // A failing home page is ignored if only files or API calls work: such a host needs none.
   return rows.some(isWorkingPage) || !rows.some(({ hasWorked }) => hasWorked) ? first : undefined;
 }
 

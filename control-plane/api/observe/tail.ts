@@ -17,7 +17,7 @@ import { hostAllowed, isLimited } from "../../access/token-limits.ts";
 
 /** How often a listener's stream polls each region's meter for requests. */
 const TAIL_PAUSE_MILLIS = 1_000;
-/** After so long without a line a stream sends one anyway, which shows whether its client is still there. */
+/** After this much silence, a stream sends a keep-alive line to detect a disconnected client. */
 const TAIL_QUIET_MILLIS = 5_000;
 /** How long a stream lasts. Polling nine regions for this long uses half of the platform's subrequest limit. */
 export const TAIL_MILLIS = 540_000;
@@ -131,7 +131,7 @@ export const tailLineSchema = z
     z.object({ kind: z.literal("listening"), regions: z.array(region), silent: z.array(region) }),
     z.object({
       kind: z.literal("request"),
-      /** The region that responded. */
+      /** The region that served the request. */
       region,
       at: z.iso.datetime(),
       requestId: z.string(),
@@ -160,9 +160,9 @@ export const tailLineSchema = z
     z.object({ kind: z.literal("omitted"), region, omitted: count, shown: count }),
     /** A region's meter has stopped responding, or responds again. */
     z.object({ kind: z.literal("region"), region, state: z.enum(["silent", "answers"]) }),
-    /** Nothing has happened for some seconds. */
+    /** A keep-alive line, sent after some seconds of silence. */
     z.object({ kind: z.literal("quiet") }),
-    /** The stream has lasted long enough. Request it again with `after` to continue. */
+    /** The last line, at the stream's time limit. Request it again with `after` to continue. */
     z.object({ kind: z.literal("ended"), after: z.string() }),
   ])
   .meta({ id: "TailLine", example: { kind: "omitted", region: "weur", omitted: 170, shown: 30 } });

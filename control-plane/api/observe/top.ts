@@ -94,7 +94,7 @@ export type TopsResponse = z.output<typeof topsSchema>;
 export type Top = z.output<typeof topSchema>;
 
 export interface AdvisedTops {
-  /** The lists of all regions together. */
+  /** The tops of all regions, merged. */
   readonly tops: Tops;
   readonly missing: readonly RegionId[];
   /** The routes in use; empty if they are unknown or not needed. */
@@ -140,7 +140,7 @@ export function topsResponse(
   };
 }
 
-/** A row without a hit ratio comes after all others. */
+/** A row's sort key: its hit ratio. Rows without one come last. */
 const rankOf = (top: Top): number => listedRatioOf(top) ?? 2;
 
 /** Computes a row's request count and hit ratio. `notHits` counts its misses and its excluded requests. */

@@ -37,17 +37,17 @@ export const tracedRequestSchema = z
 
 export type TracedRequest = z.output<typeof tracedRequestSchema>;
 
-/** A response, and the region that remembers it. */
+/** A tier's record of a recent response, with its region. */
 export interface FoundResponse extends TracedResponse {
   readonly region: RegionId;
 }
 
 /**
- * The API's response, built from the responses that nodes remember; undefined if there are none. Shards in the same
- * isolate remember the same ones.
+ * Builds a request's trace from the tiers' records; undefined if there are none. Shards that share an isolate return
+ * duplicates, which are dropped.
  */
 export function tracedRequest(found: readonly FoundResponse[]): TracedRequest | undefined {
-  // The fill that follows a scout has the same id, but the client got the scout's response.
+  // A scout and the fill after it share a request id. The scout's record wins, because the client got that response.
   const scouts = found.filter(({ cacheStatus }) => cacheStatus.at(-1)?.includes(";detail=scout"));
   const distinct = new Map([...found, ...scouts].map((response) => [`${response.region} ${response.tier}`, response]));
   const inOrder = [...distinct.values()].sort((a, b) => TIERS.indexOf(a.tier) - TIERS.indexOf(b.tier));

@@ -53,7 +53,7 @@ export function trafficEvidence(
   return { routes, misses, requests, hitUrls, hazards: hazardsIn(tops), isPurged: isPurged || announces, traffic };
 }
 
-/** Lists the URLs where visitors have written data or were refused, so that a TTL may be unsafe. */
+/** Lists the URLs that may be unsafe to cache, because visitors have written data or were refused there. */
 export const hazardsIn = ({ writes = {}, refusals = {} }: Tops): Hazard[] =>
   [...Object.entries(writes), ...Object.entries(refusals)].flatMap(([url, { causes }]) =>
     HAZARD_KINDS.filter((kind) => kind in causes).map((kind) => ({ kind, url })),

@@ -23,7 +23,7 @@ import { endedAtSchema, excludedSchema, hitCountsSchema } from "../schemas.ts";
 import { failuresOf, type SiteProblem, siteProblemOf } from "./site-problem.ts";
 import { contentHitsOf } from "./stats.ts";
 
-/** The fewest intervals in a time series, so that the first request does not fill a chart. */
+/** The minimum number of intervals in a time series, so that the first request does not fill a chart. */
 const MIN_SPANS = 15;
 
 const count = z.number().min(0);
@@ -124,7 +124,7 @@ export interface Spans {
 }
 
 export interface TrafficInfo {
-  /** The sum of all regions. */
+  /** The traffic of all regions together. */
   readonly traffic: Traffic;
   readonly regions: readonly (Traffic & { readonly region: RegionId })[];
   readonly missing: readonly RegionId[];

@@ -11,7 +11,7 @@ export interface UrlVerdict {
   /** `good` if the URL is a hit in some region, or if the edge itself responds without an error. */
   readonly tone: "good" | "warn" | "bad";
   readonly sentence: string;
-  /** General advice for the cause. Site-specific advice is in the explanation's `advice`. */
+  /** General advice if the URL is not cached. Site-specific advice is in the explanation's `advice`. */
   readonly remedy?: string | undefined;
 }
 
