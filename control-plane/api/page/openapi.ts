@@ -28,7 +28,7 @@ type Members = Readonly<Record<string, JsonSchema>>;
  */
 type Direction = "input" | "output";
 
-/** Translates schemas, and collects those that have a name. */
+/** Converts Zod schemas to JSON Schema, and collects those with an `id` as OpenAPI components. */
 class Components {
   readonly schemas: Record<string, JsonSchema> = {};
 
@@ -67,7 +67,7 @@ class Components {
   }
 }
 
-/** A component in the form from which generators such as openapi-typescript make usable types. */
+/** Adapts an OpenAPI component for type generators such as openapi-typescript. */
 function forGenerators(component: JsonSchema): JsonSchema {
   if (component.properties === undefined) return component;
   const properties: Record<string, JsonSchema> = {};

@@ -28,7 +28,6 @@ export interface ApiDocument {
 
 const escaped = (text: string): string =>
   text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;").replaceAll('"', "&quot;");
-/** Escapes a description for HTML, and turns backticks into `<code>`. */
 const prose = (text: string): string => escaped(text).replaceAll(/`([^`]+)`/g, "<code>$1</code>");
 
 export function referencePage({ info, paths, components }: ApiDocument): string {
