@@ -52,7 +52,7 @@ export const prefetchBodySchema = z
 
 export type PrefetchBody = { readonly kind: "prefetch"; readonly prefetch: Prefetch } | RefusedCall;
 
-/** Reads the text of a body. Problems: malformed-body, invalid-body. */
+/** Parses a prefetch request's body. Problems: malformed-body, invalid-body. */
 export function readPrefetchBody(
   text: string,
   config: Config,

@@ -26,7 +26,10 @@ export const prefetchLineSchema = z
       urls: count,
       regions: count,
       visits: count,
-      /** The `omitted` count of the `ended` line, for clients that disconnect earlier. Absent if 0. */
+      /**
+       * How many sitemap entries exceed this request's limits; absent if 0. Sent early, for clients that disconnect
+       * before the `ended` line.
+       */
       omitted: count.optional(),
     }),
     /** A sitemap that was read, or why it could not be read. */
@@ -68,8 +71,8 @@ export const prefetchLineSchema = z
     z.object({
       kind: z.literal("ended"),
       /**
-       * Visits by result: `failed` got no response or a status of 400 or more; `unstored` got a response that was not
-       * stored.
+       * Fetches, counted by result: `failed` got no response or a status of 400 or more; `unstored` got a response that
+       * was not stored.
        */
       warm: count,
       unstored: count,

@@ -62,7 +62,9 @@ export class PrefetchRun {
   readonly result: PrefetchResult = emptyPrefetchResult();
   readonly #parts: PrefetchPart[];
   #current: PrefetchPart | undefined;
-  /** How many sitemaps, and refused entries in them, were reported. They count towards a prefetch's limit of URLs. */
+  /**
+   * How many sitemaps and refused sitemap entries the API has reported. Both count towards a prefetch's limit of URLs.
+   */
   #others = 0;
 
   constructor(parts: readonly PrefetchPart[]) {
@@ -121,8 +123,7 @@ export class PrefetchRun {
         );
         break;
       case "passed-over":
-        // `residency` and `not-cached` are no failures: the configuration intends them, and the `ended` line counts
-        // them.
+        // URLs skipped for `residency` or `not-cached` are not failures, because the configuration intends that.
         if (line.reason === "other-host" || line.reason === "token") {
           result.failures.push({ url: line.url, detail: NOT_REQUESTED[line.reason] });
         }

@@ -13,11 +13,11 @@ import { warmFollowing } from "./site-urls.ts";
 import { addSitemapUrls } from "./sitemap-urls.ts";
 
 /**
- * The most visits (one URL in one region) in one API request. Each may use several of an invocation's 10,000
- * subrequests.
+ * The maximum number of fetches (one URL in one region) in one API request. Each may use several of an invocation's
+ * 10,000 subrequests.
  */
 export const PREFETCH_VISITS = 500;
-/** No visit starts after this time; the remaining URLs are returned. */
+/** A prefetch request starts no fetch after this long, and returns the remaining URLs. */
 export const PREFETCH_MILLIS = 240_000;
 
 /** Runs a prefetch; every result is sent as a line. */

@@ -6,7 +6,7 @@ import { normalizeUrl, pathStart, withTarget, writtenTarget } from "../../../con
 import type { Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
 import type { PrefetchPorts } from "./ports.ts";
 
-/** The most redirects that are followed from one URL or sitemap. */
+/** The maximum number of redirects to follow from one URL or sitemap. */
 export const PREFETCH_REDIRECTS = 5;
 
 /** The response (a sitemap or a redirect) that contained a URL. */
@@ -40,7 +40,10 @@ export function onSite(written: string, { url: source, otherNames }: WrittenIn, 
   return { kind: "url", url: withTarget(url, writtenTarget(written)) };
 }
 
-/** The site's public host, if all these URLs have one host that this deployment does not serve. */
+/**
+ * Returns the host that all these URLs share, if this deployment does not serve it. It is taken for the site's public
+ * name.
+ */
 export function publicHostOf(urls: readonly string[], ports: PrefetchPorts): string | undefined {
   const valid = urls.filter((url) => normalizeUrl(url).kind === "url");
   const [host, ...others] = new Set(valid.map((url) => new URL(url).host));
@@ -61,8 +64,8 @@ export async function warmFollowing(query: WarmQuery, ports: PrefetchPorts): Pro
     const warmed = await ports.warm({ ...query, url });
     if (warmed.kind !== "answered" || warmed.redirect === undefined) return { url, warmed };
     const { redirect, originHosts = [] } = warmed;
-    // A sitemap (`keep` is set) belongs to its site, so a redirect's unserved host is taken for the site's public name.
-    // A page may really redirect to another site.
+    // If a sitemap (`keep` is set) redirects to a host that is not served here, that is taken for the site's public
+    // name. A page's redirect may really leave the site.
     const publicHost = query.keep === undefined ? undefined : publicHostOf([redirect], ports);
     const next = onSite(redirect, { url, otherNames: originHosts.concat(publicHost ?? []) }, ports);
     if (next.kind !== "url") return { url, warmed };

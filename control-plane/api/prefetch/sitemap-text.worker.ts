@@ -10,7 +10,7 @@ import { InvalidSitemap } from "./sitemap.ts";
 export const SITEMAP_BYTES = 50 * MiB;
 /** How many bytes are decoded at a time. Gzip expands them at most a thousandfold. */
 const SITEMAP_PIECE_BYTES = 4 * KiB;
-/** The most layers of gzip around a sitemap. A server may compress a `.gz` file again. */
+/** The maximum number of gzip layers around a sitemap. A server may compress a `.gz` file again. */
 const SITEMAP_ENCODINGS = 2;
 
 const GZIP_MARK = 0x1f8b;

@@ -8,7 +8,7 @@ import type { Prefetch, PrefetchPorts } from "./ports.ts";
 import { onSite, publicHostOf, type WrittenIn, warmFollowing } from "./site-urls.ts";
 import { InvalidSitemap, type Sitemap, SitemapReader } from "./sitemap.ts";
 
-/** The most sitemaps that one request reads, including indexes. */
+/** The maximum number of sitemaps that one request reads, including indexes. */
 export const MAX_SITEMAPS = 256;
 /** The deepest nesting of sitemap indexes. The protocol allows none, but sites have one or two levels. */
 export const INDEX_DEPTH = 4;

@@ -29,7 +29,10 @@ const ENTRIES: Readonly<Record<string, { readonly kind: Sitemap["kind"]; readonl
   sitemapindex: { kind: "index", entry: "sitemap" },
 };
 
-/** Text, character data, a comment, an instruction or a tag, whose attributes may have a quoted `>`. */
+/**
+ * Matches one XML token: text, CDATA, a comment, a processing instruction or a tag. Attributes may contain a quoted
+ * `>`.
+ */
 const TOKEN =
   /([^<]+)|<!\[CDATA\[(.*?)\]\]>|<!--.*?-->|<\?.*?\?>|<(\/?)([^\s<>/="'!?]+)(?=[\s/>])[^<>"']*(?:(?:"[^"]*"|'[^']*')[^<>"']*)*>/sy;
 
