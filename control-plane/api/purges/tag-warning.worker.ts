@@ -23,8 +23,8 @@ const NO_TAGS = {
 };
 
 /**
- * Warns of a purge by tag if no response ever had a tag. Keep one for each API instance, so that a site with tags
- * queries the meters only once.
+ * Warns if a purge names tags although no response ever had one. Reuse the instance: it remembers once a meter has seen
+ * tags.
  */
 export class TagWarning {
   readonly #ports: ControlPorts;

@@ -10,7 +10,9 @@ import { formatCursor } from "../../hub/receipts/purge-list.ts";
 import { parseDot } from "../../purge/vector.ts";
 import type { Result } from "../problems.ts";
 
-/** The most visibility decisions that an isolate caches: enough for the dashboards of fifty limited tokens. */
+/**
+ * How many results of "may this token see this purge?" an isolate caches: enough for fifty limited tokens' dashboards.
+ */
 const MAX_VERDICTS = 1_000;
 
 /** Reads a whole receipt. One that the token may not see is `no-such-purge`. */

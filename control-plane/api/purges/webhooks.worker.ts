@@ -24,12 +24,12 @@ export function mountWebhooks(on: Mount): void {
       const detail = `the token ${token.name} is no webhook, and must not be part of an address: rotate it`;
       return problemResponse(problem("scope-missing", detail));
     }
-    // A host may have become an alias since the webhook was created.
+    // Resolves aliases on each call, because a host may have become one since the webhook was created.
     const scopes = scopesOfLimits(token).flatMap((scope) => onSites(ports.config.aliases, scope));
     const command: OwedChange = { v: 1, scopes, by: token.name, ...OF_WEBHOOK };
     const result = await callHubs<OwedResponse>(ports, ports.ownRegion, { path: "/purges", command });
     if (result.kind !== "response") return problemResponse(problemOf(result));
-    // Some CMSs take only 200 for success.
+    // The status is 200 even for a queued purge: some CMSs accept nothing else.
     return jsonResponse(webhookResponseSchema, { state: result.body.state === "accepted" ? "accepted" : "queued" });
   });
 }
