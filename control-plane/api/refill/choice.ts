@@ -8,8 +8,8 @@ import type { Receipt } from "../../hub/commands.ts";
 import { probesOf, purgeTarget } from "../../purge/purge-target.ts";
 
 /**
- * The most variants that a refill fetches for a URL. A shard stores no more for a key, so further ones would evict the
- * most requested.
+ * The maximum number of variants that a refill fetches for a URL. It equals a shard's limit, so more would evict the
+ * most requested ones.
  */
 export const REFILL_VARIANTS = 32;
 
@@ -51,7 +51,7 @@ export function matchingUrls(
   const found = new Map<string, MatchingUrl>();
   for (const { region, popular } of regions) {
     for (const variants of Map.groupBy(popular, ({ url, country, route }) => `${url} ${country} ${route}`).values()) {
-      // A meter lists the most recently requested entry last.
+      // Uses the most recently requested variant, which meters list last.
       const { url, country, route, isImmutable } = variants.at(-1) as PopularUrl;
       const { type } = variants.findLast((one) => one.type !== undefined) ?? {};
       const ofUrl = keysByUrl.get(url) ?? purgedUrls(url).flatMap(keysOfUrl);

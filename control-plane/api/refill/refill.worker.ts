@@ -19,8 +19,8 @@ import { matchingUrls, type RefillVisit } from "./choice.ts";
 import { isWarm, joined, type RefillLine, refillLine, resultOf, withoutQueries } from "./result.ts";
 
 /**
- * The most Durable Objects that fetch a refill's URLs in a region. Each runs up to `WARMER_VISITS` fetches at once,
- * leaving one of its six connections for probes.
+ * The maximum number of Durable Objects that fetch a refill's URLs in a region. Each runs up to `WARMER_VISITS` fetches
+ * at once, leaving one of its six connections for probes.
  */
 const WARMERS = 4;
 const WARMER_VISITS = 5;
@@ -46,8 +46,8 @@ export async function refill(
 ): Promise<PrefetchResult> {
   const sincePurge = Math.max(0, ports.now() - (purges.at(-1)?.acceptedAt ?? 0));
   const uncounted = Math.max(0, (ports.localMode ? LOCAL_COUNTS_MILLIS : COUNTS_DEPLOYED_MILLIS) - sincePurge);
-  // A deployment does not wait for the latest request counts, because visitors would miss the cache meanwhile. It
-  // reports the gap instead.
+  // A deployed refill does not wait for the meters to count the latest requests, because visitors would miss the cache
+  // meanwhile. It reports the uncounted seconds instead.
   const uncountedSeconds = ports.localMode ? 0 : Math.ceil(uncounted / 1000);
   if (ports.localMode && uncounted > 0) await ports.pause(millis(uncounted));
   const results = await callAll<PopularUrl[]>(ports, ports.meter, { path: "/popular" });
@@ -64,8 +64,8 @@ export async function refill(
     const detail = `${one.region} was not refilled, because its meter ${failureText(one)}`;
     return [{ kind: "failed", url: "*", region: one.region, detail }];
   });
-  // A token that is limited to tags alone may request no URL, which is reported. For other tokens, URLs beyond their
-  // limits are silently left out.
+  // A token that is limited to tags alone may fetch no URL, so the result reports a failure. Other tokens silently skip
+  // URLs beyond their limits.
   if (isLimited(token) && token.hosts === undefined && token.prefixes === undefined && matching.length > 0) {
     const count = Math.min(max, matching.length);
     const detail = `the token may not request ${count} of the matching URLs: add their hosts to its limits`;
@@ -80,7 +80,7 @@ export async function refill(
   };
 }
 
-/** Fetches a refill's URLs in one region, and has the region's meter forget the skipped ones. */
+/** Fetches a refill's URLs in one region, and removes those that cannot be warmed from the meter's popular URLs. */
 async function refillRegion(ports: ControlPorts, region: RegionId, visits: RefillVisit[]): Promise<RefillLine[]> {
   // Every URL's most requested variant comes first, in case time runs out. Other encodings are often derived from it.
   const ranked = visits.flatMap(({ queries }) => queries.map((query, rank) => ({ query, rank })));
