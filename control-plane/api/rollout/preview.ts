@@ -9,7 +9,7 @@ import type { Preview } from "./schemas.ts";
 type Identified = VersionContent & { readonly id: VersionId };
 type ChangedUrl = Preview["changed"][number];
 
-/** The URLs that change, each with what changes. */
+/** Lists the URLs that `next` would handle differently from `before`, with the differences. */
 export async function changesOf(
   ports: { explain(query: ExplainQuery): Promise<Explained> },
   urls: readonly string[],

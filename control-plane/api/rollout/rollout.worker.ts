@@ -54,7 +54,7 @@ import {
   versionSchema,
 } from "./schemas.ts";
 
-/** The most characters in a version of the configuration that hubs up to release 0.3.0 accept. */
+/** The maximum length of a configuration version that hubs up to release 0.3.0 accept. */
 export const EARLIER_VERSION_CHARACTERS = 128 * KiB;
 /**
  * The largest request body with settings: enough for the largest version, even indented or escaped, plus a preview's
@@ -140,7 +140,7 @@ async function applyVersion(ports: ControlPorts, { context }: Call<unknown>): Pr
 
 /**
  * The new version's settings. A request without `actions` keeps the present ones, so that a script that knows only
- * origins and routes cannot remove the site's guards.
+ * origins and routes cannot remove the site's access rules.
  */
 const settingsAfter = ({ settings }: VersionText, sent: { readonly actions?: unknown }): string =>
   settingsText({ ...sent, actions: sent.actions ?? JSON.parse(settings).actions } as ConfigInput);
@@ -243,7 +243,7 @@ function commandFor(
 function checked(ports: ControlPorts, settings: string): Result<Config> {
   const result = withSettings(ports.config, settings);
   if (result.kind === "invalid") return invalidBody(result.errors.map(pointed));
-  // Errors in the compiled configuration are excused, so that a return to it is always possible.
+  // Ignores errors that the deployed configuration has too, so that a rollback to it is always possible.
   const excused = new Set(ports.platformErrors?.(ports.config).map((error) => JSON.stringify(error)));
   const errors = ports.platformErrors?.(result.config).filter((error) => !excused.has(JSON.stringify(error))) ?? [];
   if (errors.length > 0) return invalidBody(errors.map(pointed));

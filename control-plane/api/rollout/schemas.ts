@@ -8,7 +8,7 @@ import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 import { EXAMPLES } from "../examples.ts";
 import { missPathsSchema } from "../observe/miss-paths-schema.ts";
 
-/** The most URLs that one preview compares. Each is explained under both versions. */
+/** The maximum number of URLs that one preview compares under two configuration versions. */
 const PREVIEW_URLS = 200;
 
 const region = z.enum(REGION_IDS);
