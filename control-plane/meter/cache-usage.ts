@@ -22,8 +22,8 @@ export const recentEvictions = (spans: readonly EvictionSpan[], now: EpochMillis
   spans.filter(({ at }) => now - at < RECENT_EVICTIONS_MILLIS);
 
 /**
- * Adds newly reported evictions to the current interval. Only series in `accepted`, the meter's counters, are added, so
- * the meter's limit on series applies here too.
+ * Adds newly reported evictions to the current interval. Series that the meter has dropped (not in `accepted`) are
+ * skipped, so its limit on series applies here too.
  */
 export function addEvictions(
   before: readonly EvictionSpan[],

@@ -12,10 +12,13 @@ const RECENT_MILLIS = 60_000;
  * intervals. A short burst can touch two intervals, but not three.
  */
 const MIN = { spans: 3, requests: 10 } as const;
-/** The most ten-second records that a meter keeps: a minute for eight origins, or for sixteen without crawlers. */
+/**
+ * How many ten-second records of queued origin requests a meter keeps: a minute for eight origins, or for sixteen
+ * without crawlers.
+ */
 export const HELD_SPANS = 96;
 
-/** Requests that were held back in the last minute, and their mean wait. */
+/** Requests that waited in an origin's queue in the last minute, and their mean wait. */
 export interface Held {
   readonly requests: number;
   readonly waitMillis: number;

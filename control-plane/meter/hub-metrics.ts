@@ -21,9 +21,9 @@ export const hubMetrics = (hub: HubState | undefined): ScrapedMetrics => ({
 });
 
 /**
- * How long a purge took to become complete; 0 if it is not. `completeAt` may be as late as the first read of the receipt,
- * which is often this scrape. A purge was complete once all regions had applied it, and any leases from before a change of
- * the regions had expired.
+ * How long a purge took to become complete; 0 if it is not. `completeAt` may be as late as the receipt's first read. So
+ * this uses the time when all regions had applied the purge, and any leases from before a change of the regions had
+ * expired, if that is earlier.
  */
 function timeToComplete({ acceptedAt, appliedAt, completeAt, earlierLeasesUntil = acceptedAt }: Receipt): number {
   if (completeAt === undefined) return 0;

@@ -2,8 +2,8 @@
 
 export const METER_LIMITS = {
   /**
-   * The most isolates whose last batch of counts a meter remembers, to detect duplicates. The least recent is forgotten
-   * first.
+   * The maximum number of isolates whose last batch of counts a meter remembers, to detect duplicates. The least recent
+   * is forgotten first.
    */
   meterSources: 1_024,
   /** The timeout for collecting a shard's counts. A shard that misses it sends them after a later request. */

@@ -103,8 +103,7 @@ export class Meter extends NodeObject {
     const messages = await this.#messages();
     await this.#write();
     this.ctx.waitUntil(this.#export.send(messages));
-    // Sets an alarm for any unexported counts, so that the last ones before a pause are exported too. New counts
-    // replace that alarm.
+    // If counts still await export to OpenTelemetry, an alarm is set, so that they are sent even if traffic stops.
     const { dueAt } = this.#export;
     if (this.#isAlarmSet) return;
     if (this.#isUnsent && dueAt !== undefined) this.workAt(dueAt);
@@ -141,7 +140,7 @@ export class Meter extends NodeObject {
     return { ...rest, totals: { ...totals, gauges: { ...totals.gauges, ...this.#origins.gauges(now) } } };
   }
 
-  /** What to send to a collector of OpenTelemetry, if that is due. */
+  /** The messages for the OpenTelemetry collector; none unless an export is due. */
   async #messages(): Promise<readonly string[]> {
     if (this.#export.dueAt === undefined) return [];
     const ledger = await this.#load();
@@ -176,7 +175,7 @@ export class Meter extends NodeObject {
           .shard(region, shard)
           .fetch("https://shard/watch", { ...init, signal }),
       );
-    // A shard that cannot be reached is an expected state, and is told again soon.
+    // Failures are ignored: an unreachable shard is notified again soon.
     await Promise.allSettled(Array.from({ length: shardCount(configOf(this.env), region) }, (_, shard) => tell(shard)));
   }
 
@@ -220,7 +219,7 @@ export class Meter extends NodeObject {
       });
       if (decoded.kind === "push") await this.#count({ ...decoded.push, shard });
     } catch {
-      // A shard that cannot be reached is an expected state.
+      // An unreachable shard sends its counts itself later.
     }
   }
 
@@ -249,7 +248,7 @@ export class Meter extends NodeObject {
   async #totals(): Promise<Response> {
     const ledger = await this.#load();
     await this.#ensureExpiry();
-    // Serialized before the write, so that the response has no counts that arrive during it.
+    // The totals are serialized before the ledger is stored, so that the response contains only stored counts.
     const body = JSON.stringify(this.#report(ledger));
     await this.#write();
     return new Response(body, { headers: { "content-type": "application/json" } });

@@ -32,7 +32,7 @@ export class MetricExport {
   readonly #after: After;
   readonly #backoff: Backoff;
   #isSending = false;
-  /** When the last messages were sent, whether or not they arrived. */
+  /** When the last export was attempted. */
   #sentAt = Number.NEGATIVE_INFINITY;
 
   constructor(env: Environment, after: After, backoff: Backoff = collectorBackoff) {
@@ -46,8 +46,8 @@ export class MetricExport {
   }
 
   /**
-   * When the next messages may be sent; undefined if there is no collector. While a send is in progress, the time is in
-   * the future, because an alarm in the past would fire again and again.
+   * When the next export is due; undefined if there is no collector. While a send is in progress, the time is in the
+   * future, because an alarm in the past would fire again and again.
    */
   get dueAt(): EpochMillis | undefined {
     const settings = this.#settings;
@@ -56,8 +56,8 @@ export class MetricExport {
   }
 
   /**
-   * The messages for now, if they are due; `totals` is called only then. Send them only after the counts in them are
-   * stored, so that no count ever decreases.
+   * Builds the messages for the collector, if an export is due; `totals` is called only then. Send them only after the
+   * counts in them are stored, so that no count ever decreases.
    */
   async prepare(region: RegionId, totals: () => MeterTotals): Promise<readonly string[]> {
     const now = epochMillis(Date.now());

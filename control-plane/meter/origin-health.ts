@@ -9,13 +9,13 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { GAUGE_MILLIS } from "./ledger.ts";
 
-/** The fewest failed requests or 5xx responses that make an origin unhealthy. */
+/** The minimum number of failed requests or 5xx responses that make an origin unhealthy. */
 const BAD_REQUESTS = 3;
 /** An origin's health is `errors` if at least this share of its requests fail or get a 5xx. */
 const ERRORS_FROM = 0.25;
 /** The length of an interval for counting errors. The current and the previous one count, so half a minute at most. */
 export const ERROR_SPAN_MILLIS = 15_000;
-/** The most origins that a meter tracks. The least recently contacted is forgotten first. */
+/** The maximum number of origins that a meter tracks. The least recently contacted is forgotten first. */
 export const TRACKED_ORIGINS = 1_024;
 
 export type Health = (typeof ORIGIN_HEALTH)[number];
@@ -23,7 +23,6 @@ export type Health = (typeof ORIGIN_HEALTH)[number];
 /** One origin's figures in one batch of counters. */
 interface Counts {
   responses: number;
-  /** Responses with a status of 5xx. */
   errors: number;
   failures: number;
   /** Requests that Meridian did not send, because of a full queue or an open breaker. */
@@ -41,7 +40,7 @@ interface ErrorSpan {
 
 interface History {
   readonly requestedAt: EpochMillis;
-  /** Requests that got no response, since the last one that did. */
+  /** How many consecutive requests got no response. */
   readonly withoutResponse: number;
   /**
    * Whether a circuit breaker of any tier has opened since the origin's last response, or in the same batch of
@@ -96,9 +95,8 @@ function extended(known: History | undefined, counts: Counts, now: EpochMillis):
   // failure.
   const responseCount = Math.max(counts.responses, counts.closed);
   const failed = Math.max(counts.failures, counts.opened);
-  // A site with several origins stops contacting a failed one, whose only growing counter is then `failovers`. These
-  // count as failures only if a request has failed since the last response. Otherwise they have another cause, such as
-  // a 404 that another batch counts.
+  // Once failover avoids a failed origin, only its `failovers` counter grows. So failovers count as failures, but only
+  // if a request has failed since the origin's last response. Otherwise they have another cause, such as a 404.
   const unexplained = Math.max(0, counts.failovers - counts.responses - counts.rejected - failed);
   const hasOpened = counts.opened > counts.closed || (before.hasOpened && responseCount === 0);
   // Requests that an open breaker rejects count against the origin. Those that a full queue rejects do not.

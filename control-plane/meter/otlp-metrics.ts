@@ -10,8 +10,8 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { ScrapedMetrics } from "./hub-metrics.ts";
 
 /**
- * The most series in one message to a collector of OpenTelemetry: about 300 KB before compression. Collectors accept 20
- * MB by default.
+ * The maximum number of series in one message to an OpenTelemetry collector: about 300 KB before compression.
+ * Collectors accept 20 MB by default.
  */
 const EXPORTED_POINTS = 1_000;
 

@@ -15,20 +15,20 @@ import { addDistributions, isDistribution } from "./totals.ts";
 
 /** Pages are slow if they take this many times as long as usual, and long enough for a visitor to mind. */
 const SLOW = { factor: 3, millis: 2_000 } as const;
-/** The fewest timed pages on which an origin is evaluated. */
+/** The minimum number of timed pages for evaluating an origin. */
 const MIN_PAGES = 5;
 const SPAN_MILLIS = 10_000;
 const RECENT_MILLIS = 60_000;
 /**
- * The running mean of page times weighs as at most `all` pages, and each new batch as at most `added`. So a traffic
+ * Weight limits for the running mean of page times: `all` pages in total, and `added` for each new batch. So a traffic
  * spike moves the mean slowly.
  */
 const USUAL_PAGES = { all: 10_000, added: 10 } as const;
 /** If pages have been slow for this long, their time becomes the new usual time. */
 const USUAL_LASTS_MILLIS = 86_400_000;
 /**
- * The most origins whose page times a meter keeps, at about a kilobyte each. The least recently contacted is forgotten
- * first.
+ * The maximum number of origins whose page times a meter keeps, at about a kilobyte each. The least recently contacted
+ * is forgotten first.
  */
 export const TIMED_ORIGINS = 32;
 

@@ -5,8 +5,8 @@ import { type PopularUrl, PopularUrls } from "../../config/runtime/metrics/popul
 import { type EpochMillis, KiB } from "../../config/runtime/units.ts";
 
 /**
- * The most URLs and variants that a region remembers for refills. Their characters are limited too, because they are
- * stored with the meter's counts.
+ * The maximum number of URLs and variants that a region remembers for refills. Their characters are limited too,
+ * because they are stored with the meter's counts.
  */
 export const POPULAR_URLS = 4_000;
 const POPULAR_CHARACTERS = 512 * KiB;
@@ -31,7 +31,7 @@ export class Popularity {
     this.#agedAt = at;
   }
 
-  /** Adds requests that have arrived at `now`, and removes the entries with `isGone`. */
+  /** Adds newly reported URLs and their requests. An entry with `isGone` removes its URL instead. */
   add(more: readonly PopularUrl[], now: EpochMillis): void {
     if (Math.abs(now - this.#agedAt) >= AGEING_MILLIS) [this.#urls, this.#agedAt] = [tableOf(this.at(now)), now];
     for (const one of more) {
@@ -48,7 +48,6 @@ export class Popularity {
       .filter(({ requests }) => requests >= MIN_REQUESTS);
   }
 
-  /** The state to store; undefined if there are no URLs. */
   stored(): StoredPopularity | undefined {
     return this.#urls.isEmpty ? undefined : { urls: this.#urls.all, at: this.#agedAt };
   }

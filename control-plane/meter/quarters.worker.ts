@@ -15,13 +15,13 @@ import {
 } from "./history.ts";
 
 /**
- * The most cached sums of traffic, each with up to 350 URLs. Every period and set of hosts that a dashboard shows needs
- * one.
+ * How many traffic summaries are cached, each with up to 350 URLs. Every period and set of hosts that a dashboard shows
+ * needs one.
  */
 const CACHED_SUMS = 32;
 
 const PREFIX = "quarter ";
-/** Keys sort by time. */
+/** The storage key of a 15-minute record. Keys sort by time. */
 const keyOf = (at: EpochMillis): string => PREFIX + new Date(at).toISOString();
 
 export class StoredQuarters {
@@ -37,8 +37,8 @@ export class StoredQuarters {
   async add(quarter: Quarter, now: EpochMillis): Promise<void> {
     const countOf = ({ tops }: Traffic): number => Object.keys(tops.paths ?? {}).length;
     let stored = quarterToStore(quarter);
-    // If not all paths fit, those seen earlier in the day win ties. Nothing else tells a rarely visited page from a
-    // crawler's URL.
+    // If not all paths fit, those seen earlier in the day win ties. They are more likely real pages than a crawler's
+    // URLs.
     if (countOf(stored) < countOf(quarter)) {
       const day = await this.traffic(HISTORY_HOURS, { ...quarter, tops: {} }, now);
       stored = quarterToStore(quarter, day.tops.paths);
@@ -71,7 +71,7 @@ export class StoredQuarters {
   ): Promise<Traffic> {
     const since = startOfHistory(now, hours);
     if (own === undefined || own.at < since) return sumTraffic([], now);
-    // The range excludes `own`, which may have a row too after a crash, and would count twice.
+    // The range excludes the current record (`own`). After a crash it may be stored too, and would count twice.
     const [start, end] = [keyOf(since), keyOf(own.at)];
     const key = JSON.stringify([hours, hosts]);
     let sum = this.#sums.get(key);

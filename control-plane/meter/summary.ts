@@ -26,7 +26,7 @@ export interface Summary extends Required<SampleCounts> {
   /** Of the hits, those that an edge served alone, and those whose shard only confirmed an edge's copy. */
   readonly edgeHits: number;
   readonly confirmedHits: number;
-  /** Responses that a cache in front of an origin gave. */
+  /** Responses served by another cache in front of an origin. */
   readonly originCacheHits: number;
   /** Requests that another origin served, because the first one failed. */
   readonly originFailovers: number;
@@ -62,7 +62,6 @@ const OPTIONAL_COUNTS = [
   "fetchedPageSeconds",
 ] as const;
 
-/** Returns a sample with `more` added to its counts. */
 export function addSample(sample: MeterSample, more: SampleCounts): MeterSample {
   const optional = OPTIONAL_COUNTS.map((name) => [name, (sample[name] ?? 0) + (more[name] ?? 0)] as const);
   const timeToFirstByte = addDistributions(sample.timeToFirstByte ?? EMPTY, more.timeToFirstByte ?? EMPTY);
@@ -102,7 +101,7 @@ export function sumSamples(samples: readonly MeterSample[], spanMillis: number):
   return [...spans].map(([at, own]) => own.reduce(addSample, emptySample(at))).sort((a, b) => a.at - b.at);
 }
 
-/** The figures that are the sum of all series of one metric. */
+/** Maps metrics to the members of `Summary` that sum all their series. */
 const SUMMED: Readonly<Partial<Record<MetricName, Exclude<keyof Summary, "timeToFirstByte" | "endings">>>> = {
   meridian_requests_total: "requests",
   meridian_confirmed_hits_total: "confirmedHits",

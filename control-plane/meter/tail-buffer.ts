@@ -16,19 +16,19 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import { METER_LIMITS } from "./limits.ts";
 
-/** The most requests that a meter buffers for `meridian tail`: a second's worth, at about 300 bytes each. */
+/** How many requests a meter buffers for `meridian tail`: a second's worth, at about 300 bytes each. */
 export const TAIL_LINES = 1_024;
 /**
- * The most requests that a region's edges may report each second, and the most messages for them. That many messages
- * take a fifth of a Durable Object's capacity.
+ * How many requests a region's edges may report each second for `meridian tail`, and in how many messages. The messages
+ * take up to a fifth of a Durable Object's capacity.
  */
 export const TAIL_LINES_PER_SECOND = 400;
 export const TAIL_REPORTS_PER_SECOND = 200;
-/** The most `meridian tail` listeners that a meter remembers: many more than a team has. */
+/** How many `meridian tail` listeners a meter remembers: many more than a team has. */
 const MAX_LISTENERS = 64;
 /**
- * The most characters in all listeners' filters for edges to apply them, since every shard response carries them in a
- * header. Beyond that, edges report all requests, and only the meter filters.
+ * The maximum total length of the listeners' filters, which reach edges in a header of every shard response. Beyond it,
+ * edges report all requests, and only the meter filters.
  */
 const TAIL_FILTER_CHARACTERS = 2_048;
 /** A listener that has not polled for this long is gone, and so is an edge that has not reported. */
@@ -40,7 +40,7 @@ export class TailBuffer {
   /** The buffer's unique name, which shows whether a listener's position is from an earlier buffer. */
   readonly #name: string;
   #lines: readonly TailLine[] = [];
-  /** How many lines have arrived, and how many requests edges have left out. */
+  /** How many requests edges have reported, and how many they have left out. */
   #arrived = 0;
   #omitted = 0;
   readonly #listeners = new Map<string, { readonly filter: TailFilter; readonly at: EpochMillis }>();

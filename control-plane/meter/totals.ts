@@ -10,7 +10,9 @@ import {
 } from "../../config/runtime/metrics/counters.ts";
 import { metricOf, TIME_BUCKETS } from "../../config/runtime/metrics/metric-catalogue.ts";
 
-/** The most metric series in one meter: as many as fit into one stored value of 2 MB, with room to spare. */
+/**
+ * The maximum number of metric series in one meter: as many as fit into one stored value of 2 MB, with room to spare.
+ */
 export const METER_SERIES = 4_096;
 /**
  * The share of a meter's series that may be histograms, which are larger. There is one for each tier and each origin.
@@ -74,7 +76,6 @@ export function mergeTotals(parts: readonly Measurements[]): Totals {
 export const seriesIn = (totals: Measurements): number =>
   Object.keys(totals.counters).length + Object.keys(totals.distributions).length + Object.keys(totals.gauges).length;
 
-/** The sum of two histograms with the same buckets. */
 export function addDistributions(before: Distribution | undefined, added: Distribution): Distribution {
   if (before === undefined) return added;
   return {
