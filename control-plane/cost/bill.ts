@@ -65,9 +65,9 @@ const ratiosOf = ({ requests, regions, shards, hits }: Traffic, measured: readon
   ratiosAt(measured, { regions, shards, perRegion: requests / MONTH_SECONDS / regions, hits });
 
 /**
- * The usage of the hubs' heartbeats in a month. A region with less than the lowest measured request rate counts as busy
- * at that rate for part of the month, and quiet for the rest. The measured ratios already include a busy hub's
- * heartbeats, except for its calls to shards.
+ * The usage of the hubs' heartbeats in a month, beyond what `measured` includes: their calls to shards, and all
+ * heartbeats while a region is quiet. A region below the lowest measured request rate counts as busy at that rate for
+ * part of the month, and quiet for the rest.
  */
 function heartbeatsOf(
   { requests, regions, shards }: Traffic,
@@ -122,7 +122,7 @@ function billBy(traffic: Traffic, measured: readonly Measured[], ratios: Ratios)
   const thousands = requests / 1000;
   const { shard, lease, shield, hub, meter, alarm } = ratios;
   const beats = heartbeatsOf(traffic, measured);
-  // Each region has its shards, a hub and a meter, and none is billed for more than the whole month.
+  // Caps the billed time at the whole month for each region's shards, hub and meter.
   const activeSeconds = Math.min(
     thousands * ratios.activeSeconds + beats.activeSeconds,
     regions * (shards + 2) * MONTH_SECONDS,

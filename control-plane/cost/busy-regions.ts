@@ -16,7 +16,7 @@ type Report = Stats["regions"][number];
 
 const WINDOW_SECONDS = 60;
 /**
- * Above this median response time, an origin may have been overloaded from the start. No shards are then advised for
+ * An origin with a higher median response time may be overloaded, so no extra shards are advised to give it more
  * connections.
  */
 const HEALTHY_ORIGIN_MILLIS = 2_500;
@@ -49,7 +49,8 @@ export function busyRegions(
     const report = stats.regions.find(({ region }) => region === id);
     if (report === undefined) return [];
     const { requests, misses } = ratesOfShards(report, since);
-    // A shield may have no clients, and so no median of its own. Earlier releases report no median at all.
+    // A shield region without clients has no median origin time, so the overall one is used. Earlier releases report
+    // none.
     const waitFor = millis(report.originMedianMillis ?? stats.total.originMedianMillis ?? 0);
     const [perSecond, atOnce] = [Math.round(requests), Math.round(connectionsFor(misses, waitFor))];
     const byRequests: BusyRegion = { id, kind: "requests", load: perSecond, needed: shardsFor(perSecond) };
@@ -76,8 +77,8 @@ function ratesOfShards(report: Report, since: number): { readonly requests: numb
 }
 
 /**
- * The shares of a region's requests that were cacheable, and that were hits at the edge. Without hits, all count as
- * cacheable if any was.
+ * The shares of a region's requests that were cacheable, and that were hits at the edge. With a hit ratio of 0, all
+ * count as cacheable.
  */
 function sharesOf({ requests, hitRatio, hitsFrom }: Report): { readonly cacheable: number; readonly edgeHits: number } {
   if (hitRatio === null) return { cacheable: 0, edgeHits: 0 };

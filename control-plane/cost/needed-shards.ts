@@ -32,13 +32,13 @@ const SHARD_PER_SECOND = 100;
 
 const wholeShards = (shards: number): number => Math.min(MAX_SHARDS, Math.max(1, Math.ceil(shards)));
 
-/** The fewest shards for `perSecond` requests. */
+/** How many shards `perSecond` requests need. */
 export const shardsFor = (perSecond: number): number => wholeShards(perSecond / SHARD_PER_SECOND);
 
 /** The connections that `perSecond` misses occupy on average (Little's law). */
 export const connectionsFor = (perSecond: number, waitFor: Millis): number => (perSecond * waitFor) / 1000;
 
-/** The fewest shards for this many concurrent connections. */
+/** How many shards this many concurrent connections need. */
 export const shardsForConnections = (connections: number): number => wholeShards(connections / PLANNED_CONNECTIONS);
 
 type Month = Pick<Traffic, "requests" | "regions" | "hits">;

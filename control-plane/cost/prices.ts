@@ -4,7 +4,6 @@
 // metered dimension", but only in the sections on requests and duration. This file rounds storage up too, which may
 // overestimate by up to 1.21 dollars.
 
-/** When the prices were read. */
 export const PRICES_READ_ON = "2026-12-01";
 
 /** What the plan costs a month, in dollars. */
@@ -43,5 +42,5 @@ export const PRICES = {
 /** Cloudflare Images, a product of its own: the price of transformations, and how many a month are free. */
 export const IMAGE_PRICE = { dollarsPerThousand: 0.5, included: 5_000 } as const;
 
-/** Memory for which an object is billed, however little it uses, in gigabytes. */
+/** Memory for which a Durable Object is billed, however little it uses, in gigabytes. */
 export const OBJECT_GIGABYTES = 0.128;

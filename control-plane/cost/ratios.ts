@@ -6,7 +6,7 @@
  * requests to Durable Objects.
  */
 export interface Ratios {
-  /** Responses from copies in the client's data centre, which cost no request to an object. */
+  /** Responses from copies in the client's data centre, which cost no request to a Durable Object. */
   readonly edgeHits: number;
   /** Requests from edges to shards. */
   readonly shard: number;
@@ -20,7 +20,7 @@ export interface Ratios {
   readonly alarm: number;
   /** Subrequests of Workers and Durable Objects. They are not billed, but limited for each request. */
   readonly subrequests: number;
-  /** Seconds for which objects are billed, all together. */
+  /** The billed seconds of all Durable Objects together. */
   readonly activeSeconds: number;
   readonly rowsWritten: number;
   readonly rowsRead: number;
@@ -71,8 +71,9 @@ function within(measured: readonly Measured[], name: keyof Load, value: number):
 }
 
 /**
- * Interpolates the ratios at position `at` of one axis. `of` returns a load's position, and `ratios` evaluates the
- * measurements that share a position. Outside the measured range, it extrapolates from the nearest two positions.
+ * Interpolates the usage along one dimension of the load, such as shards, at the value `at`. `of` reads that dimension,
+ * and `ratios` evaluates the measurements that share a value. Outside the measured range, it extrapolates from the
+ * nearest two values.
  */
 function along(
   measured: readonly Measured[],
