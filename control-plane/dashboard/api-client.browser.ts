@@ -26,7 +26,7 @@ export interface ControlApi {
 }
 
 export interface TailListener {
-  /** Receives events that arrived together. */
+  /** Receives a batch of the live tail's events. */
   onEvents(events: readonly PageTailEvent[]): void;
   /** Called when the stream has broken, before it is requested again. */
   onBreak(): void;

@@ -92,7 +92,7 @@ function reduced(schema: JsonMembers): Shape {
     // `oneOf` can become `anyOf`: each alternative has a different constant, so at most one matches.
     else if (keyword === "anyOf" || keyword === "oneOf") retained.anyOf = (value as JsonMembers[]).map(reduced);
     else if (keyword === "items") retained[keyword] = reduced(value as JsonMembers);
-    // The page treats closed objects as open: a newer API may add members.
+    // `additionalProperties: false` is dropped, because a newer API may add members.
     else if (keyword !== "additionalProperties") retained[keyword] = value;
     else if (typeof value === "object") retained[keyword] = reduced(value as JsonMembers);
   }

@@ -17,7 +17,7 @@ export interface Shape {
   readonly format?: string;
   readonly minimum?: number;
   readonly properties?: Readonly<Record<string, Shape>>;
-  /** The `properties` that may be absent. It stands for `required` in JSON Schema. */
+  /** The `properties` that may be absent. This replaces JSON Schema's `required` list. */
   readonly optional?: readonly string[];
   readonly additionalProperties?: Shape;
   readonly items?: Shape;

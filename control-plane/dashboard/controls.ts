@@ -13,7 +13,6 @@ export interface PageControls {
   setDrained(region: RegionId, drained: boolean): void;
   /** Submits the purge form, unless it is empty. */
   purge(): void;
-  /** Requests a dry run of the purge form. */
   dryRun(): void;
   /** Changes display choices, such as the period or the sort order. */
   choose(choice: Partial<Choices>): void;
@@ -29,7 +28,7 @@ export interface PageControls {
   /** Fetches the open receipt again, and saves it as a file. */
   downloadReceipt(): void;
   closeReceipt(): void;
-  /** Shows requests as they happen, by the current filters, until `pause`. */
+  /** Starts the live tail with the current filters, until `pause`. */
   listen(): void;
   pause(): void;
 }

@@ -17,7 +17,7 @@ function significant(value: number): string {
 function scaled(value: number, kind: "count" | "measure", base: number, units: readonly string[]): string {
   let unit = 0;
   let scaledValue = value;
-  // 999.5 would be written as 1000 of the smaller unit; the larger one is shorter.
+  // The 0.5 moves 999.5 to the next unit, because it would round to 1000.
   while (scaledValue >= base - 0.5 && unit < units.length - 1) {
     scaledValue /= base;
     unit += 1;

@@ -26,11 +26,11 @@ export const DASHBOARD_LIMITS = {
   dashboardReceiptTries: 20,
   dashboardReceiptMillis: 250,
   /**
-   * The most scopes that an open receipt shows, since the page is redrawn at each refresh. The download has all of
-   * them.
+   * The maximum number of scopes that an open receipt shows, since the page is redrawn at each refresh. The download
+   * has all of them.
    */
   receiptScopeRows: 500,
-  /** How long the purge of one URL waits to be applied. */
+  /** How long the URL dialog waits for its purge to be applied. */
   dashboardPurgeSeconds: 5,
   /** Requests that the live tail keeps: two screens full. */
   dashboardTailRequests: 40,
@@ -41,14 +41,16 @@ export const DASHBOARD_LIMITS = {
   /** How many times in a row the live tail reconnects, and the pause before each attempt. */
   dashboardTailTries: 5,
   dashboardTailRetryMillis: 2_000,
-  /** The most rows in each list of top URLs, routes and the like. On a phone each takes a quarter of the screen. */
+  /**
+   * The maximum number of rows in each list of top URLs, routes and the like. On a phone a row takes a quarter of the
+   * screen.
+   */
   topRows: 10,
-  /** The most rows in the table of URLs, whose search finds the rest, and in the list of versions beside the map. */
+  /** How many rows the URL table shows (its search finds the rest), and the list of configuration versions. */
   urlRows: 20,
   versionRows: 4,
   /**
-   * The most URLs that the purge form's refill fetches. The timeout below exceeds the minute after which the API ends a
-   * refill.
+   * How many URLs the purge form's refill fetches at most, and its timeout, which exceeds the API's one-minute limit.
    */
   dashboardRefillUrls: 200,
   dashboardRefillMillis: 90_000,

@@ -47,7 +47,7 @@ const text = ([x, y]: MapPoint): string => `${x.toFixed(1)} ${y.toFixed(1)}`;
 
 export type LabelSide = "below" | "left" | "right";
 
-/** The distances, in SVG units, from which labels below two dots do not overlap. */
+/** The minimum distances between two dots, in SVG units, for their labels not to overlap. */
 const NEAR_X = 70;
 const NEAR_Y = 40;
 

@@ -13,7 +13,7 @@ const ASIDE = 58;
 const LABEL_CHARACTERS = 14;
 /** The directions in which a marker may move. A region's label is below it, so none is straight down. */
 const DIRECTIONS = [-25, -155, -60, -120, -90, 10, 170].map((degrees) => (degrees * Math.PI) / 180);
-/** The size of a label's character, as in network.css. */
+/** The size of one character of a map label, on wide and narrow screens (network.css). */
 const CHARACTERS = { wide: { width: 10, height: 19 }, narrow: { width: 17, height: 30 } } as const;
 
 export interface OriginMarker {

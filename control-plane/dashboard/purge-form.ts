@@ -166,7 +166,7 @@ export interface FormRefill {
   readonly result?: RefillResult;
 }
 
-/** The most errors of an incomplete refill that the form shows. */
+/** How many errors of an incomplete refill the form shows. */
 const SHOWN_ERRORS = 5;
 
 /** A refill in words, and the first reasons why it is incomplete. */

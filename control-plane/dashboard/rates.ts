@@ -21,7 +21,7 @@ export interface Rates {
   readonly originFailoversPerSecond: number;
 }
 
-/** The samples in the window of current traffic (`DASHBOARD_LIMITS.dashboardRecentMillis`), oldest first. */
+/** The `GET /v1/stats` responses from which current rates are computed, oldest first. */
 export type Recent = readonly Sample[];
 
 const totalsOf = (count: (counter: keyof RateTotals) => number): RateTotals =>

@@ -18,7 +18,7 @@ export interface OpenReceipt {
  */
 export function withProgress(open: OpenReceipt, listed: Purge): OpenReceipt {
   const { purge } = open;
-  // A list that was requested before the receipt may arrive after it.
+  // The list of purges may be older than the open receipt, and must not undo its `complete` state.
   const isOlder = purge.state === "complete" && listed.state !== "complete";
   if (listed.id !== purge.id || isOlder) return open;
   const { omittedScopes, ...progress } = listed;
@@ -27,11 +27,9 @@ export function withProgress(open: OpenReceipt, listed: Purge): OpenReceipt {
   return JSON.stringify(next) === JSON.stringify(purge) ? open : { purge: next, isSignatureOutdated: true };
 }
 
-/** A response of `GET /v1/purges/{id}` as an open receipt. */
 export const openReceiptOf = (response: PageResult<Purge>): PageResult<OpenReceipt> =>
   response.kind === "value" ? { kind: "value", value: { purge: response.value } } : response;
 
-/** The name of the downloaded file. */
 export const receiptFileName = (id: string): string => `receipt-${id}.json`;
 
 /** The message for an unknown or expired receipt. Undefined for other problems, where a retry may help. */

@@ -40,7 +40,7 @@ const WORST_FIRST = {
   time: (row: UrlRow): number => row.meanMillis,
 } as const;
 
-/** The rows that match the choices, in their order. */
+/** The rows of the URL table, filtered and sorted as the user chose. */
 export function chosenUrls({ urls }: SiteTraffic, { content, site, search, order }: Choices): readonly UrlRow[] {
   const wanted = readable(search.trim()).toLowerCase();
   return urls
@@ -56,7 +56,7 @@ const readable = (url: string): string =>
     return /^[\p{L}\p{M}\p{N}]+$/u.test(text) ? text : escaped;
   });
 
-/** A URL for display. URLs of the first site lose their scheme and host. */
+/** Formats a URL for display, without its scheme and host if it belongs to the first listed site. */
 export const nameOfUrl = (url: string, [site]: readonly string[]): string =>
   readable(url.slice(0, pathStart(url)) === site ? url.slice(site.length) : url).replace(/\?$/, "?…");
 

@@ -25,7 +25,7 @@ export interface TailState {
   readonly stream:
     | { readonly kind: "paused" | "suspended" | "connecting" | "listening" }
     | { readonly kind: "failed"; readonly problem: PageProblem };
-  /** Regions that do not respond to the stream at the moment. */
+  /** Regions whose meters do not respond, so that their requests are missing. */
   readonly silent: readonly RegionId[];
   /** The latest requests, newest first. */
   readonly requests: readonly PageTailRequest[];

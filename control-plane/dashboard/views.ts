@@ -40,6 +40,6 @@ export function addressOf(fragment: string): Address {
 export const linkTo = ({ view, url, from }: Address): string =>
   url ? `#${view}?${new URLSearchParams({ url, ...(from && { from }) })}` : `#${view}`;
 
-/** The fragment that opens a purge's receipt above `view`. */
+/** The URL fragment that opens a purge's receipt in a dialog over `view`. */
 export const linkToReceipt = (id: string, view: ViewName = "purges"): string =>
   `#${view}?${new URLSearchParams({ receipt: id })}`;

@@ -12,8 +12,8 @@ export const prose = (text: string): readonly ComponentChild[] =>
   text.split(CODE).map((part, index) => (index % 2 === 1 ? code(part) : part));
 
 /**
- * Renders a command, or a path in the manual. A browser cannot know where the package is, so paths start with
- * `node_modules/meridian/`.
+ * Renders a command, or a path in the manual. Paths get the prefix `node_modules/meridian/`, the package's usual
+ * location.
  */
 function code(part: string): ComponentChild {
   if (part.startsWith("`")) return quoted(part.slice(1, -1));

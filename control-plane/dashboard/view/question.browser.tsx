@@ -32,13 +32,11 @@ function wordingOf(question: OpenQuestion): Wording {
   }
 }
 
-/** The confirmation dialog, if an action awaits confirmation. */
 export function questionDialog({ question }: PageState, controls: PageControls): JSX.Element | false {
   if (question === undefined) return false;
   const { title, text, yes } = wordingOf(question);
   const agree = (close: () => void): void => {
-    // Close the dialog first: the browser returns the focus to the button that opened it, which the action then
-    // relabels.
+    // The dialog closes first, so that the focus returns to its button before the action changes that button's label.
     close();
     if (question.kind === "purge-everything") controls.purge();
     else controls.setDrained(question.region, question.kind === "drain");

@@ -72,7 +72,7 @@ function contentOf<Row>({ kind, cell }: PageColumn<Row>, row: Row): ComponentChi
   return kind === "name" ? <span>{cell(row)}</span> : cell(row);
 }
 
-/** A state in a cell, with a dot in the colour of its row. */
+/** A status text for a table cell, with a dot in the row's colour. */
 export const withDot = (text: string, remark?: string): JSX.Element => (
   <>
     <span class="dot" aria-hidden="true" />

@@ -36,7 +36,7 @@ export function missesIn(state: PageState, chosen: string): Misses | undefined {
   const config = address.view === "network" && responses.config?.kind === "value" ? responses.config.value : undefined;
   if (config?.missPaths === undefined) return undefined;
   const { origins, omittedPaths } = config.missPaths;
-  // Paths with a residency rule are the exception, so they come last and are not the default.
+  // Miss paths that `residency` restricts come last, so that an unrestricted one is the default.
   const paths = [...config.missPaths.paths].sort((a, b) => Number(a.isRestricted) - Number(b.isRestricted));
   const names = paths.map(pathName);
   const all = names.length > 1 && names.length <= MAX_PATHS_AT_ONCE ? [ALL] : [];

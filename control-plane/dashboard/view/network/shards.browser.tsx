@@ -37,7 +37,7 @@ function ShardsPanel({ state: { regions, sample } }: { readonly state: PageState
 }
 
 function shardsOf({ id, ring }: Region, caches: RegionCaches | undefined, isOpen: boolean): JSX.Element {
-  // Only a region's hub knows its ring's current weights, so an unreachable region has no rows.
+  // Only a region's hub knows its shards' weights, so an unreachable region has no rows.
   const rows = (ring ? keyShares(id, ring.weights) : []).map(
     (share, shard): ShardRow => ({ shard, share, report: caches?.shards.find((one) => one.shard === shard) }),
   );

@@ -10,7 +10,7 @@ import { panel, table, whenLoaded } from "../table.browser.tsx";
 
 type VersionChange = ConfigVersions["changes"][number];
 
-/** A region's configuration version, with a remark if it is a canary, or is changing or kept. */
+/** A region's configuration version, with a remark if it is a canary, is changing, or cannot use the newer version. */
 export function versionIn(id: string, { responses: { config } }: PageState): ComponentChildren {
   const { regions = [], trial: canary } = config?.kind === "value" ? config.value : {};
   const { version = "–", state = "in-force", reason } = regions.find(({ region }) => region === id) ?? {};
@@ -18,7 +18,6 @@ export function versionIn(id: string, { responses: { config } }: PageState): Com
   return [version === "0" ? "deployed" : version, <small key="remark">{remarks.filter(Boolean).join(", ")}</small>];
 }
 
-/** The panel with the latest changes of the configuration. */
 export function versionsPanel(state: PageState): JSX.Element {
   const list = whenLoaded(state.responses.config, ({ changes, versions }) =>
     table<VersionChange>({
@@ -43,7 +42,7 @@ export function versionsPanel(state: PageState): JSX.Element {
 function whyOf(change: VersionChange, changes: readonly VersionChange[], versions: ConfigVersions["versions"]): string {
   const { region, version, reason, isTrial: isCanary } = change;
   const before = changes.slice(changes.indexOf(change) + 1).find((earlier) => earlier.region === region);
-  // After a failed canary the region returns to an old version, whose comment does not say why.
+  // When a region reverts after a failed canary, the old version's comment is irrelevant and omitted.
   const isReturn = before?.isTrial === true && before.version !== version && reason !== undefined;
   const comment = isReturn ? undefined : versions.find(({ id }) => id === version)?.comment;
   const remark = reason ?? (isCanary ? "canary" : undefined);

@@ -11,7 +11,7 @@ import { instantOf, type SiteTraffic, type SpanFigures } from "../../model.ts";
 
 export interface ChartLine {
   readonly name: string;
-  /** The class that sets the colour, shared with the legend. */
+  /** The CSS class that colours the line and its legend entry. */
   readonly tone: "main" | "faint" | "refused" | "failed";
   readonly valueIn: (span: SpanFigures) => number | null;
 }
@@ -82,7 +82,7 @@ function options(now: () => ChartProps, element: HTMLElement): Omit<uPlot.Option
       ? { fill: stroke, width: 0, points: { show: false }, paths: uPlot.paths.bars?.({ size: [0.75] }) }
       : { stroke, width: 1.5, points: { show: true, size: 3, fill: stroke } };
   return {
-    // Room for half of a label at the right end.
+    // The right padding leaves room for half of the last time label.
     padding: [8, 16, 0, 0],
     legend: { show: false },
     cursor: { drag: { setScale: false, x: false, y: false }, y: false, points: { size: 6 } },

@@ -14,7 +14,7 @@ import {
 import { formatCount, formatRatio, UNKNOWN } from "../../format.ts";
 import type { SiteTraffic } from "../../model.ts";
 
-/** The panel. It keeps its size while `traffic` is unknown. */
+/** The panel that shows which tier served the requests. It keeps its size while `traffic` is unknown. */
 export function endingsPanel(traffic: SiteTraffic | undefined): JSX.Element {
   const { requests = 0, hits = 0, endedAt = endingsOf(requests) } = traffic?.total ?? {};
   const parts = partsOf(endedAt);

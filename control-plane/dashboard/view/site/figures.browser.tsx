@@ -52,7 +52,7 @@ const FIGURES: readonly Figure[] = [
   },
 ];
 
-/** The panel. It keeps its size while `traffic` is unknown. */
+/** The panel with the four traffic charts. It keeps its size while `traffic` is unknown. */
 export const figuresPanel = (traffic: SiteTraffic | undefined): JSX.Element => (
   <section key="figures" class="panel figures" aria-label="History">
     {FIGURES.map((figure) => figureOf(figure, traffic))}

@@ -69,8 +69,8 @@ const countsOf = (row: UrlRow): string =>
   `Requests: ${formatCount(row.requests)}. ${row.excluded ? `Excluded: ${formatCount(row.excluded)}. ` : ""}Hits: ${formatHits(row)}. Errors: ${formatCount(failuresOf(row))}. Mean time: ${formatMillis(row.meanMillis)}.`;
 
 /**
- * Says whether the URL is cached, or why not. If the explanation has no recent miss cause, the URL's table row supplies
- * it, since rows keep causes for longer.
+ * Says whether the URL is cached, or why not. If `found` has no recent miss cause, the longer-lived one in `row` is
+ * used.
  */
 function verdict(found: PageExplanation, row: UrlRow | undefined, hasQueries: boolean): JSX.Element {
   const recentCause = found.recentCause ?? row?.mainCause?.cause;
@@ -105,7 +105,7 @@ function details({ advice, live = [], regions: [first], route, origin, key }: Pa
   );
 }
 
-/** Describes what a region has stored for the request. Only the first variant can match it. */
+/** Describes what a region has stored for the request. The API lists the matching variant first. */
 function storedText([first, ...others]: Live["stored"]): string {
   if (first === undefined) return "nothing";
   if (!first.matches) return `${others.length + 1} for other requests`;
