@@ -17,7 +17,7 @@ export function headlineOf(report: LatencyReport): string[] {
   const kind = report.places.some(({ series }) => series.first) ? "first" : "warm";
   const measured = report.places.filter(({ series }) => series[kind]?.timeToFirstByte);
   const compared = measured.filter(({ series }) => series.direct?.timeToFirstByte);
-  // Both medians must cover the same places, so prefer those where the origin was measured too.
+  // The medians with and without Meridian must cover the same places, so those with both times are preferred.
   const places = compared.length > 0 ? compared : measured;
   const [wait, direct, warm] = ([kind, "direct", "warm"] as const).map((one) => middleOf({ ...report, places }, one));
   if (wait === undefined) return [];

@@ -5,11 +5,14 @@ import { MiB } from "../../config/runtime/units.ts";
 export const LATENCY_LIMITS = {
   /** Places per measurement: a longer table is unreadable, and each place takes minutes. */
   latencyPlaces: 64,
-  /** The most counted probes for each place and kind. At 100 ms each, they take a quarter of an hour. */
+  /**
+   * The maximum number of timed requests for each place and kind of probe. At 100 ms each, they take a quarter of an
+   * hour.
+   */
   latencySamples: 10_000,
   /**
-   * The most `first` probes from each place. Each round of them needs a pause, so this is only the minimum that a
-   * comparison needs.
+   * How many `first` probes each place sends at most. Each round needs a pause, so this is just enough to compare two
+   * runs.
    */
   latencyVisits: 12,
   /** How long a probe waits for a response's head, and for the next part of its body. */

@@ -26,7 +26,7 @@ const VISIT_PAUSE_MILLIS = 1_100;
  * without delaying another request, and servers close no connection as idle.
  */
 const LATENCY_CONNECTION_SECONDS = 2;
-/** The most connections at a fixed rate. More would only test how many the server accepts. */
+/** The maximum number of connections at a fixed request rate. More would only test how many the server accepts. */
 const LATENCY_CONNECTIONS = 256;
 
 export interface MeasureOptions {
@@ -70,7 +70,7 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
       : Math.min(LATENCY_CONNECTIONS, perSecond * LATENCY_CONNECTION_SECONDS);
   const connectionsTo = (target: string, share: number): Prober[] =>
     Array.from({ length: Math.ceil(concurrency * share) }, () => new Prober(target));
-  // With a fixed rate each kind gets its share of the requests, and of the connections.
+  // At a fixed rate, the connections are divided equally among the kinds of probe.
   const toCdn = connectionsTo(origin, perSecond === undefined ? 1 : 2 / kinds.length);
   const toOrigin = directOrigin === undefined ? [] : connectionsTo(directOrigin, perSecond === undefined ? 1 : 1 / 3);
   const cdn = new ConnectionPool(toCdn);

@@ -27,7 +27,7 @@ export async function measureNewConnections(
   const all: PhaseTimes[] = [];
   for (let made = 0; made < NEW_CONNECTIONS; made++) {
     const times = await connectOnce(url, headers);
-    // The failure is not reported here: a lasting one also fails the other probes, which report it.
+    // A failed connection is not reported here: if the failure lasts, the other probes report it.
     if (times === undefined) break;
     all.push(times);
   }

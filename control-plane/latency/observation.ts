@@ -24,7 +24,6 @@ export interface Observation {
   readonly timings: Readonly<Record<string, number>>;
 }
 
-/** Reads a response's head. */
 export function observe(status: number, headers: ResponseHeaders): Observation {
   const region = text(headers["meridian-region"]);
   return {

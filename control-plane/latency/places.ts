@@ -44,7 +44,6 @@ export const PLACE_OF_REGION: Readonly<Record<RegionId, ProbePlace>> = {
   "apac-se": city("Jakarta", "ID", -6.21, 106.85),
 };
 
-/** The result of parsing a list of places. */
 export type PlaceList =
   | { readonly kind: "places"; readonly places: readonly ProbePlace[] }
   | { readonly kind: "invalid"; readonly detail: string };

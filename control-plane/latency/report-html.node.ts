@@ -8,7 +8,6 @@ import type { LatencyReport } from "./report.ts";
 
 const MAP = { width: 1060, height: 500 };
 
-/** The report as one self-contained HTML page. */
 export async function reportHtml(report: LatencyReport, compared?: ComparedRun): Promise<string> {
   const style = await readFile(packageFile("control-plane/latency/page.css"), "utf8");
   return drawPage(report, { style, outline: worldOutline(MAP.width, MAP.height), map: MAP, compared });

@@ -14,7 +14,7 @@ import { PLACE_OF_REGION, type ProbePlace } from "./places.ts";
 export const defaultPlaces = (run: RunRecord | undefined): ProbePlace[] =>
   REGION_IDS.filter((id) => run === undefined || run.regions[id] !== undefined).map((id) => PLACE_OF_REGION[id]);
 
-/** The most concurrent `explain` calls to the control API. Each waits for all regions. */
+/** The maximum number of concurrent `explain` calls to the control API. Each waits for all regions. */
 const CONCURRENT_EXPLANATIONS = 6;
 
 /** A place, and how the measured URL is served there, if the control API has said so. */
@@ -38,7 +38,7 @@ export async function explainPlaces(
     if (result.kind === "failed") return { place };
     const { source, coordinates } = result.value.client;
     const located = source === "region" ? place : { place: coordinates, ...place };
-    // Keep only the coordinates: the control API may belong to another CDN than the measured one.
+    // Outside the local run, only the coordinates are kept, because the control API may belong to another deployment.
     return target === "other" ? { place: located } : { place: located, served: result.value };
   };
   const explained: ExplainedPlace[] = [];

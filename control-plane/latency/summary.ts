@@ -12,7 +12,6 @@ import type { ProbePlace } from "./places.ts";
 import { PROBE_KINDS, type Probe, type ProbeKind } from "./plan.ts";
 import type { LatencyDistribution, PlaceReport, Series } from "./report.ts";
 
-/** The result of one probe. */
 export type ProbeResult =
   | {
       readonly kind: "responded";

@@ -58,7 +58,7 @@ function median(values: readonly number[]): number | undefined {
 
 /** What a comparison has found, in sentences. */
 export function summaryOf(changes: readonly QuantileChange[]): string[] {
-  // Without confidence intervals, even a large change would be reported as "No clear change".
+  // Without any confidence interval, "No clear change" would mislead, so this asks for more samples.
   if (changes.every(({ least, most }) => least === null && most === null)) {
     return ["The runs have too few samples to tell a change from chance: measure both with more (--samples)."];
   }

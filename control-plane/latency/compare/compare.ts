@@ -16,7 +16,7 @@ interface ComparableSeries {
   readonly timeToFirstByte?: { readonly p50: number; readonly p90: number; readonly p99: number } | undefined;
 }
 
-/** The part of a report that a comparison needs. */
+/** The part of a latency report needed to compare two runs. */
 export interface ComparableRun {
   readonly places: readonly {
     readonly name: string;
@@ -47,8 +47,8 @@ export interface RunComparison {
 const ERROR = 0.05;
 
 /**
- * How many parts a run is divided into. Fewer would detect only large changes, and more would each be shorter than a
- * busy moment.
+ * How many consecutive parts a run is divided into. Fewer would detect only large changes. With more, a brief load
+ * spike would affect several parts.
  */
 const PARTS = 12;
 
@@ -75,7 +75,7 @@ export function compareRuns(
     }),
   );
   const common = pairs.filter(({ later }) => later.length > 0);
-  // Divide the error probability among all ranges, each of which has two ends.
+  // Divide the error probability among all confidence intervals, each of which has two ends.
   const error = ERROR / (2 * common.length * percentiles.length);
   return {
     changes: common.flatMap(({ place, kind, earlier, summary, later }) =>

@@ -52,7 +52,7 @@ export function minIncrease(before: readonly number[], after: readonly number[],
  * have the same distribution.
  */
 function precedence(count: number, m: number, others: number, k: number): number {
-  // Logarithms, because the first terms of large samples would underflow.
+  // The terms are computed as logarithms, because they would underflow for large samples.
   let term = 0;
   for (let index = 1; index <= others; index++) term += Math.log((count - m + index) / (count + index));
   let sum = 0;

@@ -15,7 +15,7 @@ const pastRun = z.object({
   v: z.literal(1),
   startedAt: z.number().transform(epochMillis),
   url: z.string(),
-  /** Requests a second, if they were sent at a fixed rate: such times include waiting. */
+  /** Requests a second, if they were sent at a fixed rate. The times then include waiting for a connection. */
   perSecond: z.number().optional(),
   /** Whether a local run emulated the places. Releases up to 0.20.0 do not record that. */
   emulated: z.boolean().optional(),
@@ -85,7 +85,7 @@ export interface LatencyTrend {
   readonly latest: "usual" | "slower" | "faster" | "too-few";
 }
 
-/** The fewest earlier runs for a verdict. With these, the latest is the slowest by chance only once in twenty. */
+/** How many earlier runs are needed to judge the latest. It is then the slowest by chance only once in twenty. */
 const EARLIER_RUNS = 19;
 
 /** For each URL, the trend of every series in its latest run, over at most `max` runs. */

@@ -76,7 +76,7 @@ type TestResult = GlobalpingMeasurement["results"][number]["result"];
  */
 function resultOf(result: TestResult): ProbeResult {
   if (!("timings" in result)) {
-    // The status is `offline` if a probe of the first measurement was gone at the second.
+    // A probe that has disappeared since the warm-up measurement has the status `offline`.
     const source = result.failureSource === undefined ? "" : ` (${result.failureSource})`;
     return { kind: "failed", reason: `the probe reports: ${result.status}${source}` };
   }
@@ -93,7 +93,7 @@ function resultOf(result: TestResult): ProbeResult {
 }
 
 export interface GlobalpingOptions {
-  /** The API's address. */
+  /** The address of Globalping's API. */
   readonly api: string;
   /** An account's token, for more measurements an hour. */
   readonly token?: string;
@@ -160,7 +160,6 @@ class GlobalpingClient {
     this.#options = options;
   }
 
-  /** Creates a measurement and returns its id. */
   async create(body: object): Promise<string> {
     return (await this.#call("POST", "/v1/measurements", createdMeasurement, body)).id;
   }
