@@ -281,8 +281,8 @@ const fullest = (cache: "memory" | "disk") => ({
 });
 
 /**
- * A query suffix that yields 0 if the cache reports its size. Without it, a shard's counters have no series before
- * their first event.
+ * A PromQL suffix that shows 0 instead of no data once a cache has reported its size. A shard's counters have no series
+ * before their first event.
  */
 const orZero = (cache: keyof typeof CACHE_METRICS): string =>
   cache === "edge" ? "" : ` or on () 0 * sum(${chosen(CACHE_METRICS[cache].capacity)})`;

@@ -9,7 +9,7 @@ export interface PanelQuery {
 
 interface PanelSettings {
   readonly title: string;
-  /** What the panel shows. Grafana shows it behind the title's (i). */
+  /** The panel's description, which Grafana shows as a tooltip. */
   readonly about: string;
   readonly queries: readonly PanelQuery[];
 }

@@ -84,7 +84,7 @@ export async function installPrometheus(): Promise<string | undefined> {
   };
   try {
     let error = run("apt-get", "-q", "download", ...PACKAGES);
-    // A new container has no list of packages. Only root may fetch one.
+    // A new container has no package lists, so this retries after `apt-get update`, which needs root.
     if (error !== undefined && process.getuid?.() === 0) {
       error = run("apt-get", "-q", "update") ?? run("apt-get", "-q", "download", ...PACKAGES);
     }
@@ -102,7 +102,6 @@ export async function installPrometheus(): Promise<string | undefined> {
   }
 }
 
-/** Whether this process may run the file. */
 export const isExecutable = (path: string): boolean => {
   try {
     accessSync(path, constants.X_OK);

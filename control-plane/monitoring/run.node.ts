@@ -40,8 +40,8 @@ interface MonitorProgram {
 }
 
 /**
- * Starts Prometheus. `rules` and `every` (`5s`) replace the project's rules and the usual interval. Rejects with the
- * reason.
+ * Starts Prometheus, or rejects with the reason. `rules` overrides the alert rules' file, and `every` the scrape
+ * interval (`5s`).
  */
 export async function startPrometheus(
   program: string,
