@@ -46,8 +46,8 @@ export const loadedWhenCreated = (load: LoadImplementation): ObjectClass =>
 
 export const Hub = loadedWhenCreated(async () => (await import("./hub/hub.worker.ts")).Hub);
 /**
- * Loads the meter's implementation. `edge/worker.ts` defines the Durable Object class, which also runs the doctor's
- * probes and the warmers of refills.
+ * Loads the meter's implementation. `edge/worker.ts` defines the Durable Object class, which also runs `meridian
+ * doctor`'s probes and refills' fetches.
  */
 export const loadMeter: LoadImplementation = async () => (await import("./meter/meter.worker.ts")).Meter;
 
