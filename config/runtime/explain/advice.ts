@@ -24,7 +24,10 @@ export interface Advice {
   readonly pathCount: number;
   readonly finding: string;
   readonly steps: AdviceStep[];
-  /** The share of all observed requests that would become hits, 0 to 1. If `kind` is `check`, the share that misses. */
+  /**
+   * The share of all observed requests that would become hits, 0 to 1. If `kind` is `check`, the share that misses for
+   * this reason.
+   */
   readonly share: number;
   /**
    * Set if the real gain may be lower than `share`, for example because logged-in visitors were counted as guests, or
