@@ -13,7 +13,7 @@ export interface DataCentre {
   readonly code: string;
   /** The coordinates of the airport that `code` names, rounded to a degree. */
   readonly place: Coordinates;
-  /** The published time to create a Durable Object in each region, from this data centre. */
+  /** The published time to create a Durable Object in each region of `TIMED`, from this data centre. */
   readonly newObject: Readonly<Partial<Record<RegionId, Millis>>>;
 }
 
