@@ -4,10 +4,10 @@
 
 import { type Dictionary, type List, parseDictionary, parseList } from "structured-headers";
 
-/** Parses a Structured Field Dictionary; undefined if it is invalid. */
+/** Parses a Structured Field Dictionary; empty for an empty value, undefined if it is invalid. */
 export const dictionaryOf = (value: string): Dictionary | undefined => parsed(parseDictionary, value);
 
-/** Parses a Structured Field List; undefined if it is invalid. */
+/** Parses a Structured Field List; empty for an empty value, undefined if it is invalid. */
 export const listOf = (value: string): List | undefined => parsed(parseList, value);
 
 function parsed<Field>(parse: (value: string) => Field, value: string): Field | undefined {

@@ -10,7 +10,7 @@ import { listOf } from "./structured.ts";
 export const TAG_HEADERS: ReadonlyMap<string, (value: string) => string[]> = new Map([
   ["cache-tag", (value: string) => value.split(",")],
   ["edge-cache-tag", (value: string) => value.split(",")],
-  // Also split at commas, which join repeated header lines.
+  // Also split at commas, which join repeated header lines. No key contains one.
   ["surrogate-key", (value: string) => value.split(/[ ,]/)],
   ["cache-groups", groupsIn],
 ]);
