@@ -37,8 +37,8 @@ export const METRIC_LABEL_CHARACTERS = 64;
 /** The maximum number of series in one message to a meter: enough for the routes and outcomes of nine regions. */
 export const MAX_PUSHED_SERIES = 1_024;
 /**
- * For how many edges a shard's isolate remembers the last counts received, to detect repeats. The least recent is
- * forgotten first.
+ * For how many edges a shard's isolate remembers the last message's sequence number, to detect repeats. The least
+ * recent is forgotten first.
  */
 const TRACKED_SOURCES = 4_096;
 /** Limits on the popular URLs that an isolate buffers. All fit into one message to a meter. */
@@ -168,7 +168,7 @@ export interface MeterSample {
 /** How long a region's visitors waited for the pages of one origin (control-plane/meter/page-waits.ts). */
 export interface PageWaits {
   readonly origin: string;
-  /** The waiting times of the last minute, in spans of ten seconds, oldest first. */
+  /** The waiting times in spans of ten seconds, oldest first. They cover the minute before the last update. */
   readonly recent: readonly { readonly at: EpochMillis; readonly times: Distribution }[];
   /** The running mean of the waiting times, how many pages it stands for, and its last update. */
   readonly usual: { readonly meanMillis: number; readonly pages: number; readonly at: EpochMillis };
