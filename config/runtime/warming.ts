@@ -15,7 +15,7 @@ export interface WarmQuery {
   readonly region?: RegionId;
   /** The place of the client to imitate, as in `Meridian-From`: its country may be in the key. */
   readonly from?: string;
-  /** The id of a purge. Responses from before that purge are fetched again. */
+  /** The id of a purge. Responses that this purge invalidates do not count as warm. */
   readonly after?: string;
   /**
    * Set if the caller wants to read the body of a 200 response. The URL is then requested even if its route stores
