@@ -39,7 +39,7 @@ export const hostPattern = (route: Patterned): string => withoutScheme(route).re
 export const pathPattern = (route: PublicRoute): string =>
   route.kind === "domain" ? "/*" : withoutScheme(route).replace(/^[^/]*/, "") || "/";
 
-/** Whether a Cloudflare route gets all requests for `host`, which may be a wildcard pattern. */
+/** Whether a route's host pattern matches `host`, or all hosts of it if that is a wildcard. Paths are ignored. */
 export function coversHost(route: Patterned, host: string): boolean {
   const own = hostPattern(route);
   return own.startsWith("*") ? host.endsWith(own.slice(1)) : host === own;
