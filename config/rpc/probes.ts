@@ -42,7 +42,7 @@ export type ProbedReply = ProbedResponse | ProbeError;
 
 /**
  * The requests that a probe sends for each URL, in order. The command line sends the same ones directly to the origin.
- * Only the last accepts compression, which weakens ETags. Earlier releases omit it.
+ * Only the last accepts compression, which weakens ETags. Earlier releases omit that request.
  */
 export const PROBE_REQUESTS = [
   { name: "GET", method: "GET", headers: { "accept-encoding": "identity" } },
