@@ -104,7 +104,7 @@ const namesRecipient = rule(
 );
 const leadsAway = rule(({ from, to }: FromTo) => {
   const target = to.replace(/[?#].*/, "");
-  // A target with `.` or `..` loops too: the client resolves them, and is redirected again.
+  // A target below `from` loops too if it has `.` or `..`: the client resolves them, and is redirected again.
   const loops = target === from || sparedBy({ from, to }).some((spared) => /\/\.\.?(?:[/*]|$)/.test(spared));
   return loops ? `must lead away from ${from}, or the redirect would loop` : undefined;
 }, "to");

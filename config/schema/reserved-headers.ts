@@ -46,6 +46,7 @@ export const asGatewaysRead = (name: string): string => name.replace(/[^0-9a-z]/
 
 /**
  * Whether a client's header `name` equals Meridian's header `own` for a gateway such as CGI, which treats `_` as `-`.
+ * Both names must be in lower case.
  */
 export const readsAs = (name: string, own: string): boolean => asGatewaysRead(name) === asGatewaysRead(own);
 

@@ -79,7 +79,10 @@ function whyMistaken(text: string): string | undefined {
   return MISTAKEN_CODES.has(code) ? `must not be ${code}: ${MISTAKEN_CODES.get(code)}` : undefined;
 }
 
-/** The schema of a country's code. A common mistake, such as UK for GB, gets its own error before any other check. */
+/**
+ * The base schema of a text that names a country. A common mistake, such as UK for GB, gets its own error before any
+ * other check.
+ */
 export const countryText = z
   .string()
   .refine((text) => whyMistaken(text) === undefined, { error: ({ input }) => whyMistaken(String(input)), abort: true });
