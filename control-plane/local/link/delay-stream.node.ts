@@ -5,7 +5,10 @@ import { Transform, type TransformCallback } from "node:stream";
 import { bytes, MiB, type Millis, millis } from "../../../config/runtime/units.ts";
 import { DelayQueue } from "./delay-queue.ts";
 
-/** The limit of bytes in flight in each direction of an emulated connection. It allows 28 MB/s at 150 ms. */
+/**
+ * The limit of bytes in flight in each direction of an emulated connection. It allows 28 MB/s at 150 ms, more than a
+ * shop needs.
+ */
 const LINK_BYTES = 4 * MiB;
 /** The extra delay of a lost packet: TCP's minimum retransmission timeout on most systems. */
 const RETRANSMISSION_MILLIS = 200;
