@@ -9,7 +9,8 @@ export const FRONT_DOOR_RANGE = { min: 1025, max: 65_535 - 14 - REGION_IDS.lengt
 
 /**
  * The blocks of ports for tests, one for each run. Runs in different blocks also get different internal ports, because
- * `holdFreePort` begins its search at an offset that follows from the front door's port.
+ * `holdFreePort` begins its search at an offset that follows from the front door's port, in a range as large as all
+ * blocks together.
  */
 export const TEST_BLOCKS = { first: 12_001, ports: 40, count: 100 } as const;
 
