@@ -104,7 +104,7 @@ export class StateFolder {
     for (const name of ["run.json", "run.json.new"]) await rm(join(this.path, name), { force: true });
   }
 
-  /** Removes `run.json`, unless another process has written it. */
+  /** Removes `run.json` only if it is this process's record, and not another run's in the same folder. */
   async removeOwnRun(): Promise<void> {
     const found = await this.#read("run.json", checkRun);
     if (found?.kind === "good" && found.value.launcherPid === process.pid) await this.removeRun();
