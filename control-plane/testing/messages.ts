@@ -46,6 +46,7 @@ export interface OriginRequest {
   /** The origin's name in the configuration. */
   readonly origin: string;
   readonly method: string;
+  /** The request's path and query. */
   readonly path: string;
   /** The request's headers by lower-case name. Repeated headers are joined. */
   readonly headers: Readonly<Record<string, string>>;
