@@ -9,7 +9,10 @@ import type { TokenRights } from "../purge/event.ts";
 import { parseHostScope } from "../purge/scope.ts";
 import { webhookError } from "./webhook.ts";
 
-/** The maximum number of tokens in the secret API_TOKENS. Each request is compared with every token. */
+/**
+ * The maximum number of tokens in the secret API_TOKENS; `TOKEN_HOSTS` limits the hosts of each. Each request is
+ * compared with every token.
+ */
 export const MAX_API_TOKENS = 256;
 const TOKEN_HOSTS = 256;
 
