@@ -15,8 +15,8 @@ const BATCH_SCOPES = 2_500;
 const BATCH_CHARACTERS = 1_000 * KiB;
 
 /**
- * If the API refuses URLs of this many sites from a table's secondary columns, all URLs of other sites in those columns
- * may be dropped at once.
+ * If the API refuses URLs of this many sites from a table's secondary columns, those columns are assumed to hold
+ * arbitrary links, not a few image hosts. All their URLs of other sites may then be dropped at once.
  */
 const FOREIGN_SITES = 5;
 

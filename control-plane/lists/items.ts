@@ -157,7 +157,8 @@ export function isUnclear({ kind, text }: Pick<LinePart, "kind" | "text">): bool
   const isKind = (word: string): boolean => /^-*prefix(?:es)?$/i.test(word);
   if (kind === "text") return wordsOf(text).some((word) => seemsUrl(word) || isKind(word));
   if (kind === "tag" || kind === "host" || !/[\s,;|]/.test(text)) return false;
-  // Captures the URL's host. If a later word begins with it, that word is taken for a URL without its scheme.
+  // A later word that begins with this URL's host is taken for a URL without its scheme. The host's name inside the
+  // URL's own path or query does not count.
   const host = /^https?:\/\/([^/]+\/)/i.exec(text)?.[1];
   const isMistyped = (word: string): boolean => /^\w*:\/\/|^www\./i.test(word) && !BEGINNING.test(word);
   const [, ...words] = wordsOf(text.replace(/\?\S*/, ""));

@@ -31,8 +31,8 @@ export function readJsonList(pasted: string, options: ListOptions): ReadList | u
   if (!/^\s*[[{]/.test(text)) return undefined;
   const error = jsonError(text);
   if (error === undefined) return new JsonList(text, options).read(JSON.parse(text));
-  // Invalid JSON is reported only if it begins like an object. Other text with a bracket may be a link, or an array in
-  // another language.
+  // Invalid JSON is reported only if it begins like an object or an array of objects. Other text with a bracket may be
+  // a link, or an array in another language.
   if (!/^\s*(?:\[\s*)?\{\s*["']?[\w-]+["']?\s*:(?!\/\/)/.test(text)) return undefined;
   const lines = text.split("\n");
   const filled = lines.filter((line) => line.trim() !== "");
@@ -83,7 +83,8 @@ class JsonList {
       return this.#array([object], this.#usual);
     }
     for (const [name, value] of members) {
-      // An object's only array is read as the list whatever its name, unless the name suggests prefixes, tags or hosts.
+      // An export may wrap its one array in an object. So that array is read even under an unknown name, unless the
+      // name suggests prefixes, tags or hosts.
       const isWrapped = lists.length === 1 && lists[0]?.[0] === name && !/pref|tag|host|key/i.test(name);
       const kind = MEMBERS.get(name) ?? (isWrapped ? this.#usual : undefined);
       const hasLists = isJsonObject(value) && Object.keys(value).some((inner) => MEMBERS.has(inner));
