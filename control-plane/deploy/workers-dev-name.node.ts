@@ -12,6 +12,7 @@ export type WorkersDevName =
 
 const workerShape = z.object({ subdomain: z.object({ enabled: z.boolean().nullish(), url: z.string().nullish() }) });
 
+/** Reads a Worker's workers.dev name as wrangler's `subdomainDeploy` does. */
 export async function readWorkersDevName({ id, call }: Account, worker: string): Promise<WorkersDevName> {
   const result = await call(`/accounts/${id}/workers/workers/${worker}`, workerShape);
   if (result.kind === "failed") return result;

@@ -80,7 +80,7 @@ export function readSettings(environment: string | undefined, config: string = w
   };
 }
 
-/** A mistake in wrangler's file. `place` is the file and, if known, the line. It never quotes a value. */
+/** A mistake in wrangler's file. `place` is the file and, if known, the line. `place` never quotes a value. */
 export class InvalidSettings extends Error {
   readonly place: string;
 
