@@ -13,10 +13,13 @@ export interface CheckedVersion {
   readonly settings: readonly EarlierDefault[];
 }
 
-/** The maximum number of routes that a line names. */
+/** The maximum number of routes that a line names. A site may have hundreds. */
 const NAMED_ROUTES = 5;
 
-/** Finds an earlier release's defaults in the version in use. If `known` is for the same version, it is reused. */
+/**
+ * Finds an earlier release's defaults in the version in use. If `known` is for the same version, it is reused, because
+ * a version never changes.
+ */
 export async function checkVersion(client: ApiClient, known?: CheckedVersion): Promise<CheckedVersion | FailedCall> {
   const state = await client.call(ROUTES.config, {});
   if (state.kind === "failed") return state;

@@ -17,7 +17,7 @@ export interface NeededPurge {
   readonly command: string;
 }
 
-/** The maximum number of routes that the notice names. */
+/** The maximum number of routes that the notice names. A site may have hundreds. */
 const NAMED_ROUTES = 10;
 
 /** Compares the version in use with the one that it has replaced. `api`: the value of `--api`, if the user gave one. */

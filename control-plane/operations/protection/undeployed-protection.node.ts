@@ -16,7 +16,7 @@ export type UndeployedProtection =
 
 export type CdnKind = "local-run" | "deployment";
 
-/** The maximum number of routes that the notice names. */
+/** The maximum number of routes that the notice names. A site may have hundreds. */
 const NAMED_ROUTES = 10;
 
 /** Compares a version; undefined if the deployed configuration is at least as strict. */
