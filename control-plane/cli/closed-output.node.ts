@@ -27,19 +27,18 @@ const PRINTING_OPTIONS = ["dryRun", "print", "printRecord", "every"];
 /** These commands print a secret that cannot be shown again, so they fail without a reader. */
 const SECRET_COMMANDS = ["token create", "token rotate"];
 
-/** No reader: the other end of the pipe is closed, or the terminal is gone. */
+/** Whether a write error means that the pipe is closed or the terminal is gone. */
 const isClosed = ({ code }: NodeJS.ErrnoException): boolean =>
   code === "EPIPE" || code === "EIO" || code === "ENXIO" || code === "ERR_STREAM_DESTROYED" || code === "EBADF";
 
 const incompleteText = ({ message }: Error): string =>
   `meridian: the output is incomplete, because it cannot be written: ${message}`;
 
-/** A command's words, such as `purge list`. */
 const wordsOf = (command: Command): string[] => (command.parent ? [...wordsOf(command.parent), command.name()] : []);
 
 /**
  * Makes the process exit when standard output loses its reader. A closed standard error is ignored. `protectChanges`
- * may replace this rule when a command starts.
+ * undoes this for commands that change something.
  */
 export function endWithReader(): void {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {

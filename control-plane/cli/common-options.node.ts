@@ -113,7 +113,10 @@ export async function callApi(
   }
 }
 
-/** Reports why a command failed, on both streams if `--json` is set, and exits with 1, or with 2 if the API refuses what the user wrote. */
+/**
+ * Prints why a command failed, also as JSON with `--json`. Sets exit code 2 if the API refused the user's input,
+ * otherwise 1.
+ */
 export function fail(failure: CommandFailure, options: CommonOptions, terminal: Terminal): void {
   if (options.json) terminal.out(JSON.stringify(failureAsJson(failure)));
   for (const line of describeFailure(failure, options)) terminal.err(line);

@@ -16,7 +16,7 @@ export interface JsonFailure {
 export function printFailureAsJson(words: readonly string[]): JsonFailure {
   const failure: JsonFailure = {};
   const own = words.includes("--") ? words.slice(0, words.indexOf("--")) : words;
-  // Wrangler's options and output are its own.
+  // After `meridian wrangler`, `--json` is wrangler's option, so nothing is added.
   if (!own.includes("--json") || words[0] === "wrangler") return failure;
   let [hasResult, messages] = [false, ""];
   watch(process.stdout, () => {
@@ -36,8 +36,7 @@ export function printFailureAsJson(words: readonly string[]): JsonFailure {
 }
 
 /**
- * Passes all writes on a stream to `onText`. Only the stream sees every message: those of commands, commander and
- * `console`.
+ * Passes all writes on a stream to `onText`. Patching the stream also catches the output of commander and `console`.
  */
 function watch(stream: NodeJS.WriteStream, onText: (text: string) => void): void {
   const write = stream.write.bind(stream) as (...parts: unknown[]) => boolean;

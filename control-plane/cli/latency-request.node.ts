@@ -17,13 +17,13 @@ import type { CommonOptions } from "./common-options.node.ts";
 import type { Terminal } from "./terminal.node.ts";
 
 /**
- * The most probes of Globalping (a public measurement network) in one run. Without an account, its API allows 50 at
- * once and 250 results an hour. A run uses two results for each probe.
+ * The maximum number of probes per run on Globalping, a public measurement network. Without an account, its API allows
+ * 50 at once and 250 results an hour. A run uses two results for each probe.
  */
 const GLOBALPING_PROBES = 50;
 
 const DEFAULT_FRONT_DOOR = "http://127.0.0.1:8787";
-/** The defaults of `--samples`: enough for a table, and enough to compare the p90 of two runs from five places. */
+/** The defaults of `--samples`. Comparing the p90 of two runs from five places needs more samples than a single run. */
 const SAMPLES = { alone: 30, compared: 100 };
 
 export interface LatencyOptions extends CommonOptions {
@@ -46,9 +46,8 @@ export interface LatencyRequest {
   readonly url: URL;
   readonly direct?: URL;
   readonly path: string;
-  /** The places that the user named. */
   readonly places?: readonly ProbePlace[];
-  /** The local run, if it is measured. */
+  /** The local run, if it is the CDN being measured. */
   readonly run?: RunRecord;
   readonly samples: number;
   readonly baseline?: SavedRun;
@@ -58,7 +57,7 @@ export interface LatencyRequest {
   readonly usage: (message: string) => never;
 }
 
-/** The request, or a usage error. Throws if the saved run cannot be read. */
+/** Validates the options of `meridian latency`. Throws if the file of `--compare` cannot be read. */
 export async function readLatencyRequest(command: Command, terminal: Terminal): Promise<LatencyRequest> {
   const options = command.optsWithGlobals<LatencyOptions>();
   const usage = (message: string): never => command.error(`error: ${message}`);
@@ -115,7 +114,7 @@ export async function readLatencyRequest(command: Command, terminal: Terminal): 
   };
 }
 
-/** The percentiles that a comparison shows: p50, p90, and those with a limit. */
+/** The percentiles shown when two runs are compared: p50, p90, and those in `--fail-if`. */
 export const comparedPercentiles = (limits: readonly SlowdownLimit[]): number[] =>
   [...new Set([50, 90, ...limits.map(({ percentile }) => percentile)])].sort((a, b) => a - b);
 

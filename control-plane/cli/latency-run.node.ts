@@ -34,7 +34,7 @@ import { latencyText } from "./text/latency-text.node.ts";
 import { progressBar } from "./text/progress-bar.node.ts";
 import { describeTargetError } from "./text/target-error.node.ts";
 
-/** Measures once. `client` looks up where named places are. */
+/** Measures and reports one run. `client` resolves the names of places. */
 export async function runLatency(request: LatencyRequest, client: ApiClient, terminal: Terminal): Promise<ExitCode> {
   const { url, path, run, options } = request;
   const refuse = (code: string, detail: string, exit: ExitCode): ExitCode => {
@@ -63,7 +63,8 @@ export async function runLatency(request: LatencyRequest, client: ApiClient, ter
     if (run && status === 404 && host === undefined) hints.push("If the routes name hosts, give one: --host HOST");
     return refuse(error.code, [error.detail, ...hints].join("\n"), error.exit);
   }
-  // A local run always emulates clients' places, but with a single region `inspectTarget` cannot detect that.
+  // Whether probes can claim to come from other places. A local run always allows that, but `inspectTarget` cannot
+  // detect it with a single region.
   const clients = run === undefined ? target.kind : "placed";
   if (clients === "here" && request.places) {
     const detail = `${url.origin} does not accept a place that a client names: omit --places to measure from here.`;
@@ -97,7 +98,7 @@ export async function runLatency(request: LatencyRequest, client: ApiClient, ter
   return conclude(await noted({ ...report, notes: [...report.notes, ...ofCountries] }), request, terminal, refuse);
 }
 
-/** Writes and prints a report, and compares it with the earlier run. */
+/** Writes and prints a report, and compares it with any `--compare` baseline. */
 async function conclude(
   report: LatencyReport,
   request: LatencyRequest,

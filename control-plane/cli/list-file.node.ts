@@ -17,7 +17,6 @@ export interface ListUse {
   readonly api: string;
 }
 
-/** A file's text, and its name in messages. */
 export interface GivenFile {
   readonly name: string;
   readonly text: string;
@@ -36,7 +35,7 @@ type ListReader = (text: string, options: ListOptions) => ReadList;
 export const readListFile = async (file: string, read: ListReader, use: ListUse): Promise<readonly Listed[]> =>
   listIn(await readGivenFile(file, "refuse", use), read, use);
 
-/** The list in a file. Its warnings are printed, and a list that is refused is a usage error. */
+/** Parses a file's URLs or purge scopes, and prints any warnings. An invalid list is a usage error. */
 export function listIn(
   { name, text }: GivenFile,
   read: ListReader,

@@ -42,8 +42,8 @@ export async function buildProgram(wanted = ""): Promise<Command> {
     refuseOptionsOfParent(command);
   });
   const isTerminal = columnsOf(process.stdout) !== undefined;
-  // Applied to every subcommand, because existing ones inherit no settings. Without `exitOverride`, a usage error would
-  // exit with 1.
+  // Configures a command and all its subcommands, which do not inherit later settings. Without `exitOverride`, a usage
+  // error would exit with 1.
   const prepare = (command: Command): void => {
     command.exitOverride();
     // Errors quote arguments and lines of files, so they go through `write`, which escapes control characters.
@@ -61,7 +61,10 @@ export async function buildProgram(wanted = ""): Promise<Command> {
   return program;
 }
 
-/** A hint replaces commander's suggestion, which goes by spelling alone: it proposes `relay` for `reload`. */
+/**
+ * Replaces commander's "Did you mean" with a hint from guesses.ts, if there is one. Commander goes by spelling alone,
+ * and proposes `relay` for `reload`.
+ */
 function withHint(command: Command, error: string): string {
   const hint = hintFor(command.parent === null ? "" : command.name(), error);
   return hint === undefined ? error : `${error.split("\n", 1)[0]}\n${hint}\n`;
@@ -136,7 +139,7 @@ function joinValues(option: Option): void {
 
 function nameSecondValue(command: Command, option: Option): void {
   let last: { readonly text: unknown; readonly value: unknown } | undefined;
-  // Commander's own listener has stored the value by now.
+  // Runs after commander's own listener, which stores the value.
   command.on(`option:${option.name()}`, (text: unknown) => {
     const value: unknown = command.getOptionValue(option.attributeName());
     if (last !== undefined && last.text !== text && !continues(value, last.value)) {
@@ -146,7 +149,7 @@ function nameSecondValue(command: Command, option: Option): void {
   });
 }
 
-/** Whether the option's own parser collects values. */
+/** Whether `value` extends the array `before`, as for a repeatable option. */
 const continues = (value: unknown, before: unknown): boolean =>
   Array.isArray(value) && Array.isArray(before) && before.every((item, index) => value[index] === item);
 

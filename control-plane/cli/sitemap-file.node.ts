@@ -7,7 +7,9 @@ import { InvalidSitemap, type Sitemap, SitemapReader } from "../api/prefetch/sit
 import { LIST_LIMITS } from "../lists/limits.ts";
 import { quoted } from "../lists/scopes.ts";
 
-/** Whether a value of `--sitemap` is a file, or standard input. `/sitemap.xml` is a path of the local run. */
+/**
+ * Whether a value of `--sitemap` names a file or standard input. A value such as `/sitemap.xml` counts as a URL path.
+ */
 export function namesFile(text: string): boolean {
   if (/^\s*(?:https?:|\/\/|\/[^/]*$)/i.test(text)) return false;
   if (!text.startsWith("/")) return true;
@@ -25,9 +27,8 @@ export function namesFile(text: string): boolean {
 export const seemsSitemap = (text: string): boolean =>
   /^\s*</.test(text) && /<(?:\w+:)?(?:urlset|sitemapindex)[\s/>]/.test(text);
 
-/** A sitemap from a file. */
 export interface SavedSitemap extends Pick<Sitemap, "kind" | "locations"> {
-  /** The host of its locations, if all have the same. */
+  /** The host of the sitemap's URLs, if they share one. */
   readonly host: string | undefined;
 }
 
@@ -42,7 +43,7 @@ export const onLocalSite = (saved: SavedSitemap, site: string): SavedSitemap => 
 
 const invalid = (detail: string): ReadSitemap => ({ kind: "invalid", detail });
 
-/** The locations of a sitemap. Like a list, it is refused as a whole if one of them is no URL. */
+/** Parses a sitemap. One invalid URL makes all of it invalid. */
 export function readSitemap(text: string): ReadSitemap {
   if (text.trim() === "") return invalid("it is empty");
   const reader = new SitemapReader(0, LIST_LIMITS.listItems);

@@ -5,7 +5,7 @@ import type { Command } from "commander";
 import type { PlatformSettings } from "../../config/deployment/platform-settings.ts";
 import { PROJECT } from "../package/locations.node.ts";
 
-/** The settings of the environment that `--env` selects. Anything that leaves the Worker in doubt is a usage error. */
+/** Wrangler's settings for the environment of `--env`. It is a usage error if it is unclear which Worker is meant. */
 export async function wranglerSettings(
   option: string | undefined,
   command: Command,

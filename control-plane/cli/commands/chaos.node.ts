@@ -1,6 +1,5 @@
 // `meridian chaos`: causes faults in the local run, one after another, while clients in several places send requests,
-// and reports what they noticed. control-plane/chaos/ does that; this file has the options and the calls to the
-// launcher.
+// and reports what they noticed. The experiment itself is in control-plane/chaos/.
 
 import type { Command } from "commander";
 import { type Millis, seconds } from "../../../config/runtime/units.ts";
@@ -40,7 +39,7 @@ interface ChaosCommandOptions {
   readonly json?: boolean;
 }
 
-/** One request in so many is for a URL that no cache has, so that faults of the origin show. */
+/** Every nth request is for an uncached URL, so that faults of the origin show. */
 const UNCACHED_EVERY = 10;
 
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
@@ -117,7 +116,7 @@ async function chaos(
   const named = options.places === undefined ? undefined : parsePlaces(options.places);
   if (named?.kind === "invalid") return command.error(`error: --places: ${named.detail}`);
   const interrupted = new AbortController();
-  // A second Ctrl-C must not leave the fault in place, so each one is handled.
+  // Handles every Ctrl-C, so that a second one cannot exit with the fault still in place.
   const interrupt = (): void => {
     terminal.onInterrupt(interrupt);
     terminal.err("Ending the fault, and waiting for the last responses.");
@@ -161,7 +160,7 @@ async function chaos(
   }
 }
 
-/** Prints a line each second while a person watches: the fault, and what clients received in that second. */
+/** Prints a line each second if standard error is a terminal: the current fault, and what clients received. */
 function watching(clients: SteadyClients, faults: readonly LocalFault[], terminal: Terminal) {
   const width = Math.max(...faults.map(({ name }) => name.length));
   let fault: LocalFault | undefined;

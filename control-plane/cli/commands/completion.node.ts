@@ -42,7 +42,6 @@ export interface CompletableOption {
   /** The option's short and long form, such as `-V` and `--version`. */
   readonly names: readonly string[];
   readonly description: string;
-  /** Whether a value follows. */
   readonly takesValue: boolean;
   readonly values: Completable;
 }
@@ -56,7 +55,7 @@ export interface CompletableCommand {
   readonly values: Completable;
 }
 
-/** A command and all below it, the program first. */
+/** Lists `command` and all its subcommands, recursively. */
 export function completableCommands(command: Command, path = ""): CompletableCommand[] {
   const help = command.createHelp();
   const commands = help.visibleCommands(command);
@@ -89,8 +88,8 @@ const SHELLS = ["bash", "zsh", "fish"] as const;
 export type Shell = (typeof SHELLS)[number];
 
 /**
- * The script that a shell reads. `program` is the path of `meridian.mjs`: the script defines the command `meridian`
- * with it, unless there is one, so that it works in every folder without npx.
+ * Generates a shell's completion script. Unless a `meridian` command exists, the script defines one that runs
+ * `program`, the path of `meridian.mjs`.
  */
 export function completionScript(shell: Shell, commands: readonly CompletableCommand[], program: string): string {
   const runs = `command node ${quoted(program)}`;

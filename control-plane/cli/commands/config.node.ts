@@ -125,7 +125,6 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     );
 }
 
-/** The context of a `config` subcommand. */
 interface ConfigCall {
   readonly client: ApiClient;
   readonly command: Command;
@@ -146,7 +145,7 @@ interface ReadFile {
   readonly fixed: FixedSettings;
   /** The error if the file's routes and origins are too large to be applied. */
   readonly tooLarge: string | undefined;
-  /** If the CDN is a trial: the command that deploys it again. */
+  /** The command that redeploys the CDN, if it is a trial. */
   readonly redeploy: string | undefined;
 }
 
@@ -165,7 +164,7 @@ async function readFileOf({ client, command, terminal }: ConfigCall, file?: stri
   const own = started === undefined ? read.settings : settingsInRun(read.settings, started);
   const inRun = own === read.settings ? checked : checkSettings(own);
   if (inRun.kind === "invalid") return refuse(invalidFile(path, inRun.errors));
-  // Earlier releases refuse `actions`, so an empty one is sent only if the CDN has site-wide actions to remove.
+  // Earlier releases refuse `actions`, so `actions: {}` is sent only to remove existing site-wide actions.
   const removesActions = read.isWhole && own.actions === undefined && (await hasSiteActions(client));
   const settings = removesActions ? { ...own, actions: {} } : own;
   const tooLarge = checked.kind === "valid" ? whyTooLarge(checked.config) : undefined;
@@ -251,7 +250,7 @@ async function follow(
   });
   if (result.kind === "failed") return result;
   const state = result.value;
-  // If `meridian up` has applied the same file meanwhile, its version counts as the wanted one.
+  // If `meridian up` has applied the same file meanwhile, the rollout counts as successful.
   const isSame = settings !== undefined && isSaved(state) && (await hasSettings(client, state.version, settings));
   const outcome = outcomeOf(state, isSame ? state.version : wanted);
   const undeployedProtection = await findUndeployed(client, state.version);
@@ -267,7 +266,6 @@ async function follow(
   return done({ ...state, undeployedProtection, neededPurge }, lines.join("\n"), outcome.code);
 }
 
-/** The result of a rollout of the version `wanted`: done, partial or failed. */
 function outcomeOf(state: ConfigState, wanted: string): CommandResult {
   const text = progressText(state);
   const isEverywhere = state.regions.every((region) => region.state === "in-force");

@@ -236,7 +236,7 @@ function isDeployment(api: string, { edge }: Diagnosis): boolean {
   return !isLoopback(hostname) || (edge.version !== undefined && hostname !== "control.localhost");
 }
 
-/** The local run's record, unless its launcher was killed. */
+/** The contents of `run.json`, if the process of `meridian up` is still alive. */
 function liveRun(folder: string): RunRecord | undefined {
   const run = readRun(folder);
   return run !== undefined && isAlive(run.launcherPid) ? run : undefined;

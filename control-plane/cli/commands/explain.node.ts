@@ -92,11 +92,13 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   const headers = header.join("\n") || undefined;
   const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields: headers, content };
   let result = await client.call(ROUTES.explain, { query: { ...query, live: isLive ? "true" : undefined } });
-  // A token that is limited to a host may see the route of that host's alias, but not the alias's cached responses.
+  // A token that is limited to a host may be refused the live data of its alias. The call is then repeated without
+  // `live`.
   const isForbidden =
     result.kind === "failed" && "problem" in result.failure && result.failure.problem.code === "host-not-allowed";
   if (isForbidden && !options.live) result = await client.call(ROUTES.explain, { query });
-  // Lost regions and cut links may explain the choice of region. If this call fails, the rest is still shown.
+  // The regions' health is fetched because a lost region or a cut link may explain the routing. A failure here is
+  // ignored.
   const regions = result.kind === "failed" || options.json ? undefined : await client.call(ROUTES.regions, {});
   await client.close();
   if (result.kind === "failed") return fail(result.failure, options, terminal);

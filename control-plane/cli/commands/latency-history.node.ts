@@ -95,9 +95,7 @@ function historyText(trends: readonly LatencyTrend[], runs: readonly PastRun[], 
 
 const LEVELS = "▁▂▃▄▅▆▇█";
 
-/**
- * One character for each value, in proportion to the greatest. It begins at 0, so that noise looks as small as it is.
- */
+/** Draws one bar for each value. The scale begins at 0, so that noise looks small. */
 function sparkline(values: readonly number[]): string {
   const greatest = Math.max(...values);
   return values.map((value) => LEVELS[Math.max(0, Math.ceil((value / greatest) * LEVELS.length) - 1)] ?? "▁").join("");

@@ -107,7 +107,7 @@ async function measureLatency(command: Command, terminal: Terminal): Promise<voi
   let exit: ExitCode = EXIT.done;
   const run = async (): Promise<void> => {
     const code = await runLatency(request, client, terminal);
-    // A later run does not make up for one that failed.
+    // A later success does not reset a failed run's exit code.
     if (code !== EXIT.done) exit = code;
   };
   if (every === undefined) {

@@ -18,7 +18,7 @@ interface ObserveOptions {
   readonly install?: boolean;
 }
 
-/** The programs' usual ports. If one is taken, the next free port is used. */
+/** The default ports. If one is taken, the next free port is used. */
 const PORTS = { prometheus: 9090, grafana: 3000 } as const;
 
 const NO_PROMETHEUS = `Prometheus is missing, and could not be installed: REASON.
@@ -125,7 +125,7 @@ async function findOrInstall(terminal: Terminal): Promise<{ readonly program: st
   return program === undefined ? { reason: reason ?? "the packages contain no program" } : { program };
 }
 
-/** The first free port from this one up. If there is none nearby, the program says that its port is in use. */
+/** The first free port among the 100 from `port` up. If all are taken, returns `port`. */
 async function freeFrom(port: number): Promise<number> {
   for (let free = port; free < port + 100; free++) if (await isFree(free)) return free;
   return port;

@@ -68,7 +68,7 @@ async function run(command: Command, urls: readonly string[], terminal: Terminal
       code: "invalid-body",
     });
   const rest = {
-    // The API rejects unknown regions and lists the known ones.
+    // Not validated here, because the API rejects unknown regions.
     regions: options.regions?.split(",").map((region) => region.trim() as RegionId),
     from,
     after: options.after,
@@ -124,7 +124,7 @@ interface Inputs {
   readonly saved: SavedSitemap[];
 }
 
-/** Reads the files. A sitemap may be given with either option. */
+/** Reads the files of `--file` and `--sitemap`. Either may be a sitemap. */
 async function readInputs({ file = [], sitemap = [] }: PrefetchOptions, use: ListUse): Promise<Inputs> {
   const inputs: Inputs = { listed: [], sitemaps: sitemap.filter((one) => !namesFile(one)), saved: [] };
   for (const path of [...file, ...sitemap.filter(namesFile)]) {

@@ -67,7 +67,7 @@ function shardsIn(written: string): Shards | "invalid" {
   const weights = written
     .split(",")
     .map((weight) => (/^\s*\d+(\.\d+)?\s*$/.test(weight) ? Number(weight) : Number.NaN));
-  // "1.5" is neither a number of shards nor a list.
+  // A single fraction such as "1.5" is invalid.
   return weights.length > 1 && weights.every(Number.isFinite) ? weights : "invalid";
 }
 
@@ -94,7 +94,7 @@ async function change(
     const why = region.reason ?? "another one is under way";
     return done(region, `The change is logged, but ${why}: see npx meridian region shards ${id}`, EXIT.partial);
   }
-  // If these weights were already in force, `ring.before` belongs to an earlier change.
+  // The weights before this command. If it changed nothing, `ring.before` is from an older change and is not used.
   const earlier = isDone(before) ? before.ring?.weights : (region.ring?.before ?? before.ring?.weights);
   return withShares(region, `${id} has ${namedShards(weightsOf(shards))}, in effect after ${took}`, earlier, terminal);
 }

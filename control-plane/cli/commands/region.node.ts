@@ -25,7 +25,6 @@ interface RegionCommandOptions {
   readonly json?: boolean;
 }
 
-/** The options and the terminal of a subcommand that calls the local launcher. */
 type LocalCommand = RegionCommandOptions & { readonly terminal: Terminal };
 
 /**
@@ -110,7 +109,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
 export interface Replacement {
   readonly region: string;
   readonly generation: number;
-  /** The region's settings in `config/meridian.config.ts` with the next generation. */
+  /** The region's settings with `generation` increased by one, which makes a deployment create new shards. */
   readonly settings: ConfigInput["regions"];
   /** The origins that use this region as their shield. They lose the shield's cache too. */
   readonly shieldOf: readonly string[];
@@ -193,7 +192,7 @@ async function callLocalRun(
   }
 }
 
-/** A table for a terminal, and a line for each region for a pipe. */
+/** Formats the local regions: as a table in a terminal, otherwise as plain lines. */
 function regionsText(regions: readonly RegionStatus[], terminal: Terminal): string {
   if (!terminal.columns) return regions.map(line).join("\n");
   const rows = regions.map(({ region, state, edge, pid, cut }) => [

@@ -98,8 +98,7 @@ async function create(command: Command, terminal: Terminal): Promise<void> {
   await client.close();
   if (result.kind === "failed") return fail(result.failure, options, terminal);
   const sha256 = createHash("sha256").update(result.value.secret).digest("hex");
-  // A token that is limited to prefixes or tags gets no record for API_TOKENS, because a record cannot express those
-  // limits.
+  // The token's entry for the secret API_TOKENS. Such an entry cannot express limits to prefixes or tags.
   const record = prefixes === undefined && tags === undefined ? { name, sha256, scopes, hosts } : undefined;
   show({ ...result.value, record }, client.api, command, terminal);
 }

@@ -87,7 +87,7 @@ async function run(
   });
   if (result.kind === "refused") giveUp(terminal, result.lines.join("\n"));
   else report(result, settings.name, options, terminal);
-  // Remaining trials are looked up last, so that this never delays taking Meridian off the site.
+  // Trials that are still deployed are listed last, so that the lookup never delays undeploying.
   const trials = [...(await describePublicTrial(account, settings)), ...describeRecorded(PROJECT.state, "--temporary")];
   for (const line of trials) terminal.err(line);
 }

@@ -104,7 +104,7 @@ async function up(options: UpOptions): Promise<void> {
     });
     const run = await Promise.race([starting, stop.wanted.then(() => undefined)]);
     if (run === undefined) {
-      // A cancelled start is not awaited: this process's exit stops what it has started.
+      // The user interrupted the start-up. Exiting stops the processes that have already started.
       display.stopping();
       await new state.StateFolder(options.state ?? state.DEFAULT_STATE_FOLDER).removeOwnRun();
       process.exit(0);
@@ -129,8 +129,8 @@ async function up(options: UpOptions): Promise<void> {
 }
 
 /**
- * Builds the launcher's options from a configuration, and shows its warnings. On a reload, `before` is the current
- * plan.
+ * Builds the options for starting the local CDN from a configuration, and shows its warnings. On a reload, `before`
+ * describes what is running.
  */
 function launchOptions(
   options: UpOptions,
@@ -207,7 +207,7 @@ interface ChosenRegions {
 /** The regions to run: those of `--regions` (configured or not), or else as many configured ones as fit into memory. */
 function chooseRegions(config: Config, wanted: readonly RegionId[] | undefined, running = 0): ChosenRegions {
   if (wanted !== undefined) return { regions: wanted };
-  // A restart frees the memory of the running regions.
+  // Memory of running regions counts as available, because a restart frees it.
   const available = bytes(usableMemory() + running * REGION_BYTES);
   const { regions, leftOut } = regionsThatFit(regionsOf(config), available, config.memoryMiB);
   if (leftOut.length === 0) return { regions };

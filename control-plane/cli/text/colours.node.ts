@@ -19,13 +19,16 @@ export function ownColours({ isColorSupported }: Pick<Colours, "isColorSupported
   const marked = Object.entries(colours).map(([name, paint]) => {
     if (typeof paint !== "function") return [name, paint];
     const [open = "", close = ""] = paint(" ").replaceAll(START, MARKED).split(" ");
-    // The end of an inner colour must not end the outer one.
+    // Reopens this colour after each nested one ends.
     return [name, (text: unknown) => `${open}${String(text).replaceAll(close, close + open)}${close}`];
   });
   return Object.fromEntries(marked) as Colours;
 }
 
-/** Escapes untrusted control characters, and keeps our colours with their marker. The result has its final width. */
+/**
+ * Escapes untrusted control characters early, so that the text's width can be measured. Our colours stay marked for
+ * `forTerminal`.
+ */
 export const withOwnColoursOnly = (text: string): string => text.split(MARKED).map(printable).join(MARKED);
 
 /** `text` as it is written: with our colours, and with all other control characters escaped. */

@@ -1,4 +1,4 @@
-// Formats versions of the configuration: what a file would change, how a change spreads, and the history.
+// Formats versions of the configuration: what a file would change, a rollout's progress, and the history.
 
 import type { ConfigState, Preview } from "../../api/rollout/schemas.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
@@ -9,8 +9,8 @@ import { formatShare } from "./measures.ts";
 import { drawTable } from "./table.node.ts";
 
 /**
- * The most differences that `config diff` prints. Each value is cut short too, because a list of redirects may have
- * megabytes.
+ * The maximum number of differences that `config diff` prints. Each value is cut short too, because a list of redirects
+ * may have megabytes.
  */
 const SHOWN_DIFFERENCES = 500;
 const DIFFERENCE_CHARACTERS = 4_096;
@@ -21,7 +21,7 @@ export function differencesText(version: string, found: readonly Difference[], {
   if (found.length === 0) return `No differences from version ${version}, which the regions use.`;
   const cut = (text: string): string =>
     text.length <= DIFFERENCE_CHARACTERS ? text : `${text.slice(0, DIFFERENCE_CHARACTERS)}... (--json has all of it)`;
-  // A terminal needs spaces at which to wrap.
+  // In a terminal the JSON gets spaces, so that it can wrap.
   const json = (value: unknown): string => JSON.stringify(value, null, columns ? 1 : 0).replaceAll(/\n */g, " ");
   const side = (sign: string, value: unknown): string[] =>
     value === undefined ? [] : [`  ${sign} ${cut(json(value))}`];

@@ -13,7 +13,7 @@ import { drawTable, optional, right } from "./table.node.ts";
 
 type Stats = z.output<typeof statsSchema>;
 
-/** The table, after an empty line. No lines without requests. */
+/** The table of where requests ended, such as at the edge. Empty without requests. */
 export function endingLines({ total }: Stats, terminal: Terminal): readonly string[] {
   if (total.requests === 0) return [];
   const rows = partsOf(total.endedAt ?? earlierEndings(total)).map(({ ending, requests, share }) => [
@@ -27,8 +27,8 @@ export function endingLines({ total }: Stats, terminal: Terminal): readonly stri
 }
 
 /**
- * A note for when the table seems to show more hits than the hit ratio, because a cache served requests that count as
- * misses.
+ * A note that explains why the rows for caches add up to more than the hit ratio: caches served some requests that
+ * count as misses.
  */
 function cachedMissLines({ requests, hitShare, endedAt }: Stats["total"]): readonly string[] {
   if (endedAt === undefined) return [];
@@ -44,7 +44,7 @@ export function periodText({ at, regions }: Stats): string {
 }
 
 /**
- * Derives the table's counts for releases up to 0.22.0. They report only where hits came from, and count coalesced
+ * Estimates where requests ended, for releases up to 0.22.0. They report only where hits came from, and count coalesced
  * requests as the region's hits.
  */
 function earlierEndings({ requests, hitsFrom, coalescedFollowers }: Stats["total"]): Partial<Endings> {

@@ -3,7 +3,7 @@
 
 import cliProgress from "cli-progress";
 
-/** `activity`: the word before the bar. */
+/** Creates a progress bar labelled `activity`. */
 export const progressBar = (activity: string) =>
   new cliProgress.SingleBar({
     format: `${activity}  {bar}  {percentage} %  {value} of {total}  {eta_formatted} left`,

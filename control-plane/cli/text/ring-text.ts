@@ -5,7 +5,6 @@ import { formatPlural } from "../../../config/runtime/text/wording.ts";
 import { weightsOf } from "../../../config/schema/places.ts";
 import type { regionSchema } from "../../api/schemas.ts";
 
-/** A region in a response of the control API. */
 export type ReportedRegion = z.output<typeof regionSchema>;
 
 export const weightsIn = ({ ring, shards }: ReportedRegion): readonly number[] => ring?.weights ?? weightsOf(shards);

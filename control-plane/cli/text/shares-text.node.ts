@@ -9,7 +9,7 @@ import { drawTable, right } from "./table.node.ts";
 
 type PerShard = readonly number[];
 
-/** The members that `--json` adds to the region. All are ratios from 0 to 1. */
+/** How a region's cache keys are divided among its shards, as ratios from 0 to 1. */
 export interface ShardShares {
   readonly shares: PerShard;
   /** Each shard's share of the keys before the last change. Absent while another change is pending. */
@@ -31,7 +31,7 @@ export function sharesOf(
   return { shares, sharesBefore: keyShares(region, before), movedShare: movedShare(region, before, weights) };
 }
 
-/** A row for each shard, and the share that moves. */
+/** Formats a table of each shard's share of the keys, and says what share a change moves. */
 export function sharesText(all: ShardShares, terminal: Terminal): string {
   const { shares, sharesBefore, sharesNext, movedShare: moved } = all;
   const named = { BEFORE: sharesBefore, "SHARE OF KEYS": shares, NEXT: sharesNext };

@@ -119,7 +119,7 @@ const dashboardLine = ({ addresses: { control }, token }: Cluster): string =>
 
 function commands(cluster: Cluster): string[] {
   const { frontDoor, control } = cluster.addresses;
-  // The commands find a run in the usual folder; for any other they need options.
+  // With a non-default state folder, the suggested commands need the run's address and token.
   const isUsual = cluster.stateFolder === DEFAULT_STATE_FOLDER;
   const api = isUsual ? "" : ` --api ${control} --token "$(cat ${shellWord(`${cluster.stateFolder}/token`)})"`;
   const rows: (readonly [command: string, meaning: string])[] = [

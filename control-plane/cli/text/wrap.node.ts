@@ -8,8 +8,8 @@ const MARK = "\ufdd0";
 const COLOUR = /\u001b\[[\d;]*m/g;
 const DOUBLE_WIDTH = /[\u2e80-\ua4cf\uac00-\ud7a3\uff01-\uff60\p{Emoji_Presentation}]/gu;
 /**
- * Matches a line of code: indented by 4 to 11 spaces, and not a sentence. Deeper lines continue the text beside a
- * label.
+ * Matches a line of code: indented by 4 to 11 spaces, and not a sentence. Deeper indents are continuation lines of
+ * prose.
  */
 const CODE = /^ {4,11}(?![A-Z].*\.$)\S/;
 /** An indented command. */
@@ -34,7 +34,6 @@ const PHRASE = new RegExp(
   "g",
 );
 
-/** The columns that one line takes. */
 export const widthOf = (line: string): number => [...line.replace(COLOUR, "").replace(DOUBLE_WIDTH, "  ")].length;
 
 /** A stream's width in columns. Undefined for a file, a pipe, `--json`, and a terminal that reports no size. */
