@@ -32,6 +32,6 @@ export const problem = (check: string, detail: string, advice: string): CheckRes
   detail,
   advice,
 });
-/** The result of a check whose observations allow two explanations. It is never `ok`. */
+/** A warning that a check was inconclusive. */
 export const unsettled = (check: string, reason: string, advice = "Run this again"): CheckResult =>
   warning(check, `could not be settled, because ${reason}`, advice);

@@ -14,7 +14,7 @@ export interface ClockReading extends EdgeClock {
 const CHECK = "clocks of edges";
 const ONLY_LONG_LEASES = "It matters only for routes with edgeLeaseSeconds";
 
-/** Compares the clocks of different isolates in one data centre. `readings` contains only successful ones. */
+/** Compares the clocks of different isolates in one data centre. */
 export function checkEdgeClocks(readings: readonly ClockReading[]): CheckResult {
   const pairs = readings.flatMap((one) =>
     readings

@@ -24,7 +24,7 @@ export interface MachineInfo {
   readonly node: string;
   /** The ports that a local run needs and another program uses. Absent if the command checks another CDN. */
   readonly takenPorts?: readonly NeededPort[] | undefined;
-  /** The local run's front door, while it runs. */
+  /** The address at which the local run serves visitors, if it is running. */
   readonly frontDoor?: string | undefined;
   readonly availableMemory: Bytes;
   /** The configuration's `memoryMiB`; absent without a valid configuration. */

@@ -1,4 +1,4 @@
-// Gathers information about this machine.
+// Gathers the facts that `meridian doctor` checks about this machine.
 
 import { exec, execFile } from "node:child_process";
 import { promisify } from "node:util";
@@ -45,17 +45,17 @@ const npmVersion = (): Promise<string | undefined> =>
     () => undefined,
   );
 
-/** Runs the same check as `npm start`. */
+/** How the installed packages differ from the lockfile, if they do. */
 const findPackageError = (): Promise<string | undefined> =>
   runProgram(process.execPath, [".ci/install-if-missing.mjs", "--check"], { cwd: PROJECT.folder }).then(
     () => undefined,
     ({ stdout, message }: { readonly stdout?: string; readonly message: string }) => stdout?.trim() || message,
   );
 
-/** The ports of a run's stopped regions. Only these can be taken, because the run holds all its others. */
+/** The ports of a local run's stopped regions. Other programs can have taken only these. */
 const portsOfStoppedRegions = ({ regions, admin }: RunRecord): NeededPort[] =>
   Object.entries(regions)
-    // While the run starts, its regions have no pid either.
+    // A region without a pid is stopped, unless the run is still starting and has no `admin` yet.
     .filter(([, { pid }]) => pid === undefined && admin !== undefined)
     .map(([region, { edge }]) => ({ port: Number(new URL(edge).port), purpose: `edge of ${region}` }));
 

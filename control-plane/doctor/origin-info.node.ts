@@ -28,7 +28,8 @@ export const originInfo = (origins: Config["origins"]): Promise<OriginInfo[]> =>
   );
 
 /**
- * A page and a file: by default some caches store only URLs with the extension of a static file, whatever the status.
+ * The paths requested from each origin. One is a file, because some caches store only URLs with a static file's
+ * extension.
  */
 const PROBED = ["/", "/favicon.ico"];
 

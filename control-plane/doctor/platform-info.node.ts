@@ -24,7 +24,7 @@ const CLOCK_READINGS = 16;
 /** Gathers the results of the CDN's probes, the origins' direct responses, and readings of edges' clocks. */
 export async function platformInfo(client: ApiClient, site: SiteInfo, trial?: Trial): Promise<PlatformInfo> {
   const visited = site.kind === "observed" ? site.urls : [];
-  // Requests through a binding do not show how the platform treats those to a server.
+  // Origins behind a service binding are skipped: they do not show how Cloudflare treats requests to a server.
   const chosen = chooseUrls(visited.filter(({ plan }) => !trial?.boundOrigins.includes(plan.route.origin)));
   const hasOnlyBindings = visited.length > 0 && chosen.length === 0;
   const result = await client.call(

@@ -9,7 +9,7 @@ import { CLEARLY_NEARER } from "../../config/schema/places.ts";
 import { type CommandFailure, describeFailure, OLDER_RELEASE } from "../operations/failure.ts";
 import { type CheckResult, ok, unsettled, warning } from "./check-result.ts";
 
-/** The control API's response, or why there is none. */
+/** The origins' response times from each region, or why they are missing. */
 export type ShieldInfo =
   | { readonly kind: "failed"; readonly failure: CommandFailure }
   | { readonly kind: "response"; readonly value: { readonly origins: readonly OriginTimes[] } };
@@ -78,8 +78,8 @@ function checkShield({ origin, shield, decidedBy, regions }: OriginTimes): Check
 const placeOf = (region: RegionId) => REGIONS[REGIONS[region].runsIn ?? region].place;
 
 /**
- * Whether two distant regions both got responses too fast for one server. Their times should add up to at least the
- * round trip between them. To be safe, this is true only below a quarter of that.
+ * Whether two distant regions got responses too fast to have come from one server: their times add up to less than a
+ * quarter of the round trip between them.
  */
 function isTooFast(a: Timed, b: Timed): boolean {
   const between = roundTrip(placeOf(a.region), placeOf(b.region));

@@ -8,7 +8,7 @@ import { type CheckResult, skipped } from "./check-result.ts";
 export const checkTrial = ({ site }: Trial): CheckResult =>
   skipped("trial", `${site} is a trial, so this machine and a zone's settings were not checked`);
 
-/** Whether a result is about the limit of connections, the regions' places or the clocks. */
+/** Whether a result concerns undocumented behaviour of Cloudflare: connection limits, regions' locations or clocks. */
 export const isOpenQuestion = ({ check }: CheckResult): boolean =>
   /^(?:connections to |region |places$|clocks|late timers$)/.test(check);
 

@@ -70,12 +70,12 @@ function changeOf(
   return undefined;
 }
 
-/** Whether the response was cached before the comparison began, so that the origin may have changed it since. */
+/** Whether the doctor's first request was already a hit, so that the cached response may be outdated. */
 const wasCached = ({ through: [[first]] }: ObservedUrl): boolean =>
   first !== undefined && missCauseOf(first) === undefined;
 
 /**
- * Advises a purge if a response that was cached before the comparison matches nothing that the origin sends now.
+ * Advises a purge if a response that was cached before the doctor ran matches nothing that the origin sends now.
  * Otherwise advises a setting.
  */
 function adviceFor(observed: ObservedUrl, aspect: Aspect): string {
@@ -161,7 +161,7 @@ function languageDifference(observed: ObservedUrl): CheckResult | undefined {
 function corsDifference(observed: ObservedUrl): CheckResult | undefined {
   const header = "access-control-allow-origin";
   if (observed.plan.route.actions?.cors !== undefined || isSetByRoute(observed, header)) return undefined;
-  // Only the second visitor sends Origin.
+  // Only the second visitor's responses are compared, because only that visitor sends `Origin`.
   const change = changeOf(
     { ...observed, through: [[], observed.through[1]] },
     ({ headers }) => headers[header] ?? "none",
@@ -192,8 +192,8 @@ export function contentPatterns(observed: ObservedUrl): (TextPattern | undefined
   const { direct, through } = observed;
   if ([...direct, ...through].flat().some(({ isWhole }) => !isWhole)) return [undefined, undefined];
   const samples = direct.map((visits) => visits.slice(1).map(({ body }) => wordsOf(body, hostsOfSite(observed))));
-  // A visitor has different sessions directly and through Meridian. So if there are cookies, only words common to both
-  // visitors are expected.
+  // Each visitor gets one session from direct requests and another through Meridian, so session-specific words may
+  // differ. With cookies, only words common to both visitors are therefore compared.
   const hasSessions = direct.flat().some(({ cookies }) => cookies.size > 0);
   return samples.map((own) => patternOf(hasSessions ? samples.flat() : own));
 }
@@ -227,7 +227,7 @@ function cookieDifferences(observed: ObservedUrl): CheckResult[] {
         advice,
       );
     }
-    // Timestamps are ignored, because two visitors may get the same one by chance.
+    // The cookie values that both visitors got through Meridian, except timestamps, which may be equal by chance.
     const shared = sharedValues(through, name).filter((value) => !/^\d{10,13}$|\d(?::|%3A)\d\d(?::|%3A)\d/.test(value));
     if (shared.length === 0 || sharedValues(direct, name).length > 0) return [];
     const advice =

@@ -7,10 +7,9 @@ import { selectDirectives } from "../../../edge/http/targeted.ts";
 import { headersOf, variesBy } from "../../site/response.ts";
 import { type Aspect, type ObservedUrl, stableValue } from "./observation.ts";
 
-/** The words "on the route NAME", for advice about a setting. */
 export const onRoute = ({ plan }: ObservedUrl): string => `on the route ${plan.route.name}`;
 
-/** How to get a cached response for each value of a header. */
+/** Advice on how to cache one variant for each value of `header`. */
 export const variantAdvice = (observed: ObservedUrl, header: string): string =>
   `Set variantHeaders: ["${header}"] ${onRoute(observed)}, or let the origin send Vary: ${header}`;
 

@@ -12,7 +12,6 @@ import type { ObservedUrl, SeenVisit } from "./observation.ts";
 
 /** What the control API has said about the site. */
 export interface KnownSite extends Pick<ProbedSite, "traffic"> {
-  /** The routes in use. */
   readonly routes: readonly Route[];
   /** The time of the CDN's latest purge, if it remembers one. */
   readonly lastPurgeAt?: string | undefined;
@@ -39,15 +38,15 @@ function probesOf(observed: ObservedUrl, { differingCookies = [] }: KnownSite): 
   });
   const ofGuests = ([0, 1] as const).flatMap((guest): Probe[] => {
     const last = through[guest].at(-1);
-    // The edge's own responses are not misses.
+    // Without `Cache-Status`, the edge made the response itself, so it is no miss.
     if (last?.headers["cache-status"] === undefined) return [];
     const cause = missCauseOf(last) ?? "hit";
     if (isAboutChanges(cause, observed)) return [];
     const [first = last, ...later] = direct[guest].length > 0 ? direct[guest] : through[guest];
     return [{ ...probe(first, "new"), isFirstVisit: true }, probe(later.at(-1) ?? first, cause)];
   });
-  // If the body changes by itself, a further probe is added with real visitors' cookies, which the doctor's guests
-  // lack.
+  // For a body that differs between equal requests, the advisor also gets a request with real visitors' cookies, which
+  // the doctor's guests lack.
   const cookies = differingCookies.filter(({ route }) => route === plan.route.name).map(({ name }) => `${name}=1`);
   const latest = direct[0].at(-1);
   if (!isUnsteady || cookies.length === 0 || latest === undefined) return ofGuests;

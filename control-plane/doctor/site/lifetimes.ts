@@ -1,5 +1,5 @@
-// Finds responses that stay in the cache for hours although their content can change. No comparison shows this problem
-// before it happens: an edit, a deletion or a page that becomes private goes unseen until somebody purges.
+// Finds responses that stay in the cache for hours although their content can change. An edit, a deletion or a page
+// that becomes private goes unseen until somebody purges.
 
 import { configSchema } from "../../../config/schema/schema.ts";
 import { lifetimeOf as cacheLifetimeOf } from "../../../edge/http/freshness.ts";
@@ -31,7 +31,7 @@ function lifetimeOf(observed: ObservedUrl): number {
   if (last === undefined) return 0;
   const left = /;hit\b.*?;ttl=(\d+)/.exec(cacheStatusOf(last).join())?.[1];
   if (left === undefined) return 0;
-  // A second is added, because `ttl` and `Age` are both rounded down.
+  // The full TTL is the remaining `ttl` plus `Age`, and a second because both are rounded down.
   const shown = Number(left) + (Number(last.headers.age) || 0) + 1;
   // With `resetAge`, a hit's headers show only the remaining TTL, so the full one is computed from the origin's
   // response.
@@ -39,7 +39,7 @@ function lifetimeOf(observed: ObservedUrl): number {
   return staysOldForLong(pathAndQuery(url), last, seconds) ? seconds : 0;
 }
 
-/** One result for all long lifetimes. `lastPurgeAt`: the time of the CDN's latest purge, if it remembers one. */
+/** Reports the URLs that are cached for hours. That is a warning only if the CDN knows of no purge (`lastPurgeAt`). */
 export function longLifetimes(urls: readonly ObservedUrl[], lastPurgeAt: string | undefined): CheckResult[] {
   const long = urls.filter((observed) => lifetimeOf(observed) > 0);
   if (long.length === 0) return [];

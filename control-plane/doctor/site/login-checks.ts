@@ -14,7 +14,7 @@ import { hostsOfSite, type ObservedUrl } from "./observation.ts";
 
 export type LoginInfo =
   | { readonly kind: "not-compared"; readonly reason: string; readonly advice: string }
-  /** `names` lists the user's cookies. */
+  /** The visits were made. `names` lists the names of the logged-in user's cookies. */
   | { readonly kind: "observed"; readonly names: readonly string[]; readonly urls: readonly ObservedUrl[] };
 
 const CHECK = "site login";
@@ -67,7 +67,8 @@ function problemsOf(observed: ObservedUrl, names: readonly string[]): CheckResul
     return words.filter((word) => found.has(word)).length;
   };
   const problems: CheckResult[] = [];
-  // An outdated page may have a few of the user's words by chance.
+  // A guest's response counts as leaked only if it has most of the user's own words. An outdated page may have a few by
+  // chance.
   if (through[1].some((response) => count(ofUser, response) > ofUser.length / 2)) {
     const advice = `Purge it now: npx meridian purge URL. Let the origin send ${privateHeaders(observed)} to logged-in users. ${loginAdvice(observed, names)}`;
     problems.push(problem(CHECK, "a guest gets the logged-in user's response through Meridian", advice));
@@ -90,7 +91,7 @@ function problemsOf(observed: ObservedUrl, names: readonly string[]): CheckResul
   return [...problems, problem(CHECK, detail, advice)];
 }
 
-/** The setting that keeps a logged-in user away from the cached response. */
+/** Advises the setting that stops a logged-in user from sharing a cached response with guests. */
 function loginAdvice(observed: ObservedUrl, names: readonly string[]): string {
   const { ignoreCookies = [], storePersonal, sameForAll } = observed.plan.route;
   const ignored = ignoreCookies.filter((pattern) => names.some(anyOf([pattern])));

@@ -4,7 +4,7 @@
 import { bareValue } from "../../input/bare-value.ts";
 import type { SeenResponse } from "../../site/response.ts";
 
-/** A name as in RFC 6265 section 4.1.1, and a value that is more than the padding of a bare base64 token. */
+/** Matches a cookie's `name=value` (RFC 6265 section 4.1.1), but not a bare base64 token that ends in `=`. */
 const PAIR = /^[\w!#$%&'*+.^`|~:@[\]-]+=(?!=*$)[ -~]+$/;
 
 /** The `name=value` pairs of a `Cookie` header as a browser shows it; undefined if it is not one. */
@@ -20,7 +20,7 @@ export function loginCookiesIn(text: string): readonly string[] | undefined {
 /** Shorter cookie values, such as `1` or `en`, are not hidden, because they occur in any page. */
 const SECRET_LENGTH = 8;
 
-/** A response whose body and redirect do not contain the values of these pairs. */
+/** Masks the secret values of the `name=value` `pairs` in a response's body and `Location`. */
 export function withoutSecrets(response: SeenResponse, pairs: readonly string[]): SeenResponse {
   const secrets = pairs
     .map((pair) => bareValue(pair.slice(pair.indexOf("=") + 1)))

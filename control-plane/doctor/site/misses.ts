@@ -1,7 +1,7 @@
 // Reports why returning visitors miss the cache, according to `Cache-Status`. The remedies come from the advisor
 // (hit-advice.ts), or else are the general ones (config/runtime/explain/causes.ts). A miss without a remedy is
-// intended. When two bodies differ, Meridian blames what the visitor sent. The doctor repeats a request to see whether
-// the body changes by itself.
+// intended. Meridian may blame a cookie for a body that really differs on every request, so the doctor repeats requests
+// to tell the two apart.
 
 import { type Advice, adviceBody, adviceHeading } from "../../../config/runtime/explain/advice.ts";
 import { explainCause, generalRemedyOf, isAdvised } from "../../../config/runtime/explain/causes.ts";
@@ -11,7 +11,7 @@ import { type Aspect, type ObservedUrl, type SeenVisit, stableValue } from "./ob
 
 /** Meridian's members of `Cache-Status`, the one nearest to the origin first. */
 export function cacheStatusOf({ headers }: SeenResponse): string[] {
-  // Quoted keys may contain anything, and other caches have members of their own.
+  // Quoted strings are removed before splitting, because they may contain commas.
   const unquoted = (headers["cache-status"] ?? "").replace(/"(?:[^"\\]|\\.)*"/g, "");
   return unquoted.split(/,\s*/).filter((member) => /^meridian-(?!image;)/.test(member));
 }
@@ -33,10 +33,10 @@ export function missCauseOf(response: SeenResponse): string | undefined {
 function lastCauses({ through }: ObservedUrl): string[] {
   const causes = through.flatMap((visits) => {
     const last = visits.at(-1);
-    // Errors are reported as such, and the edge's own responses are not misses.
+    // Neither errors nor the edge's own responses count as misses.
     if (last === undefined || last.status >= 400 || last.headers["cache-status"] === undefined) return [];
     const cause = missCauseOf(last);
-    // A miss as `new` or `partial` is ignored if the doctor stopped reading the body, which may have cancelled the
+    // The causes `new` and `partial` are ignored if the doctor stopped reading the body, which may have cancelled the
     // fill.
     return cause === undefined || (!last.isWhole && (cause === "new" || cause === "partial")) ? [] : [cause];
   });
@@ -48,7 +48,7 @@ export const isBeingCompared = (observed: ObservedUrl): boolean => lastCauses(ob
 
 const needsHeader = (cause: string): boolean => cause === "fill-differs" || cause === "fill-fails";
 
-/** Whether the origin reads a header that shared fills lack, or would lack if the response were cached. */
+/** Whether a URL's misses suggest that the origin's response depends on a request header that fills do not send. */
 export function isMissingHeader(observed: ObservedUrl): boolean {
   const causes = observed.direct[0].length > 0 ? lastCauses(observed) : [];
   const [first, second] = observed.direct.map((visits) => stableValue(visits, ({ body }) => body));
@@ -90,7 +90,10 @@ function isDueToChanges(cause: string, observed: ObservedUrl): boolean {
   }
 }
 
-/** Whether returning guests get hits. The second one may miss because the body changes by itself. */
+/**
+ * Whether both guests' last requests were hits. A miss of the second guest is excused if the body differs between equal
+ * requests.
+ */
 export function hasHits(observed: ObservedUrl): boolean {
   return observed.through.every((visits, visitor) => {
     const last = visits.at(-1);
@@ -112,7 +115,6 @@ export const withoutDoctor = (advice: string): string =>
     .replace(/npx meridian doctor queries every origin/, "npx meridian tail --status 5xx shows how its requests fail")
     .replaceAll("npx meridian doctor", "this report");
 
-/** The advisor's advice as a result. */
 export const adviceResult = (advice: Advice): CheckResult =>
   warning("site cache", adviceHeading(advice), adviceBody(advice).join("\n"));
 

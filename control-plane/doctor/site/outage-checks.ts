@@ -49,8 +49,8 @@ function outageOf(observed: ObservedUrl): CheckResult[] {
   if (hasHits(observed)) return [];
   if (directives.noCache)
     return [failure("at once", "the origin sends no-cache", "If guests may share the page, send a max-age instead")];
-  // Tests whether `pageSeconds` would cache the page. It skips carts, pages with a nonce and the like, which need their
-  // origin.
+  // Tests whether `pageSeconds` would cache the page. That setting skips carts, pages with a nonce and the like, which
+  // need their origin.
   const advised = decisionOn(url, page, { ...policy, pageSeconds: asSeconds(1), forceStaleIfError: true });
   if (advised.kind !== "store" || advised.freshness.freshFor === 0) return [];
   const unread = conflictsOfPageSeconds(route.ttl).map((name) => `ttl.${name}`);

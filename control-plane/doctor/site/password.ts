@@ -5,7 +5,10 @@ import { coversHost } from "../../../config/deployment/public-routes.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { layersOf } from "../../../config/schema/site-actions.ts";
 
-/** The name of the secret that `file` demands on a route, for a host or an alias of it. The route's own comes first. */
+/**
+ * The name of the secret with the password for a route and host in the configuration `file`. The route's password
+ * overrides the site's.
+ */
 export function passwordSecret(file: Config, routeName: string, host: string): string | undefined {
   const route = file.routes.find(({ name }) => name === routeName);
   const layers = route && layersOf(route);

@@ -14,7 +14,10 @@ import type { VisitPorts } from "./visits.ts";
 
 type Sample = QuirkSample & SeenVisit & { readonly observed: ObservedUrl };
 
-/** A warning for each quirk and remedy. `routes` are all those in use. */
+/**
+ * Tests the origins for quirks, such as missing compression, and returns warnings. `routes` are all of the CDN's
+ * routes.
+ */
 export async function checkQuirks(
   urls: readonly ObservedUrl[],
   routes: readonly Route[],

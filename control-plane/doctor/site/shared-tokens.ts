@@ -1,4 +1,4 @@
-// Finds a cached page whose form has a token for each visitor. The comparison of content cannot, because it masks random
+// Finds a cached page whose form has a token for each visitor. differences.ts would miss that, because it masks random
 // words. A token that the origin gives to all guests alike, as WordPress does, is no finding.
 
 import { hasFormToken } from "../../../edge/advice/form-token.ts";

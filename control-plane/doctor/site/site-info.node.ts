@@ -41,7 +41,6 @@ export interface SiteSources {
   readonly configuration: ConfigurationInfo;
   /** The CDN that `meridian up` runs on this machine, if `client` is connected to it. */
   readonly run: RunRecord | undefined;
-  /** Absent unless the CDN is a trial. */
   readonly trial?: Trial | undefined;
   /** The first page to request, as an absolute URL or a path. The default is a page of the last route's origin. */
   readonly page: string | undefined;
@@ -197,8 +196,8 @@ async function localDoor({ client, run }: SiteSources): Promise<string | undefin
   const { hostname, port } = new URL(client.api);
   if (hostname === "control.localhost") return `http://localhost:${port}`;
   if (!isLoopback(hostname)) return undefined;
-  // A CDN that was started with another state folder has its front door at the port after the API's. The port is really
-  // its own if the CDN treats `localhost` and `127.0.0.1` there as the same site.
+  // Guesses that the front door is at the API's port plus one, as for a run with another state folder. The guess is
+  // right if the CDN normalizes `localhost` at that port to `127.0.0.1`.
   const door = `http://127.0.0.1:${Number(port) + 1}`;
   const result = await client.call(ROUTES.explain, { query: { url: door.replace("127.0.0.1", "localhost") } });
   return result.kind === "response" && result.value.url === `${door}/` ? door : undefined;

@@ -4,13 +4,13 @@
 
 import type { Advice } from "../../../config/runtime/explain/advice.ts";
 
-/** The most headers to try. Each costs one more origin request. */
+/** The maximum number of headers to try. Each costs one more origin request. */
 const MAX_HEADERS = 7;
 
 /** Headers that are not worth trying: the doctor sends them anyway, or they tell an origin nothing. */
 const OF_BROWSERS = /^(?:sec-.*|accept(?:-language)?|user-agent|origin|priority|dnt|upgrade-insecure-requests)$/;
 
-/** The headers for `url`, from the advice of a running CDN. */
+/** The extra headers that real visitors send for `url` according to `advice`, with guessed values. */
 export function visitorHeadersFor(url: URL, advice: readonly Advice[]): Readonly<Record<string, string>> {
   const likely = new Map([
     ["content-type", "application/json"],

@@ -41,7 +41,7 @@ interface SiteVisitor {
   readonly jars: Readonly<Record<VisitSide, CookieJar>>;
 }
 
-/** The two visitors of a comparison, who keep their cookies from one URL to the next. */
+/** The doctor's two simulated visitors, who keep their cookies from one URL to the next. */
 export type VisitorPair = readonly [SiteVisitor, SiteVisitor];
 
 const DESKTOP = { language: BROWSER_LANGUAGE, agent: DESKTOP_AGENT };
@@ -55,9 +55,9 @@ export const twoGuests = (): VisitorPair => [
   { index: 1, ...PHONE, isCrossSite: true, jars: emptyJars() },
 ];
 
-/** A user with these `name=value` pairs, and a guest who differs in nothing else. */
+/** A logged-in user with these `cookies`, and an otherwise identical guest. */
 export function userAndGuest(cookies: readonly string[], now: EpochMillis): VisitorPair {
-  // The user has one session directly and through Meridian, so both sides need any cookie that the origin replaces.
+  // Direct requests and those through Meridian share one jar, because the origin may replace the user's session cookie.
   const jar = new CookieJar();
   jar.receive(cookies, "/", now);
   return [
@@ -67,18 +67,18 @@ export function userAndGuest(cookies: readonly string[], now: EpochMillis): Visi
 }
 
 /**
- * Where each round of requests goes, with one request for each visitor. The first round of each kind collects cookies.
- * The third through Meridian should be a hit.
+ * The order in which each visitor requests a URL: directly from the origin, or through Meridian. The first request of
+ * each kind collects cookies. The last should be a hit.
  */
 const ROUNDS: readonly VisitSide[] = ["direct", "direct", "through", "through", "through"];
-/** Further rounds through Meridian while it still finds out whether the visitors' cookies matter. */
+/** The maximum number of extra requests per visitor while Meridian is still testing whether their cookies matter. */
 const LEARNING_ROUNDS = 3;
-/** Extra direct rounds, which show whether the origin's responses were equal only by chance. */
+/** Extra requests directly to the origin, which show whether its earlier responses were equal only by chance. */
 const CONFIRMATION: readonly VisitSide[] = ["direct", "direct"];
 
 /**
- * The header changes that are tried one at a time: to the second guest's value, or to a fill's. Without a value, the
- * header is removed.
+ * The changes tried, one at a time, to find which request header the origin reads. Without a value, the header is
+ * removed.
  */
 const VARIATIONS: readonly (readonly [header: string, value?: string])[] = [
   ["Accept-Language", PHONE.language],
@@ -100,7 +100,7 @@ export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, por
   for (let round = 0; round < LEARNING_ROUNDS && isBeingCompared(observed); round++) await play(["through"]);
   // The origin is contacted again last, in case it has changed meanwhile.
   await play(["direct"]);
-  // The direct requests have reached Meridian, which would be compared with itself.
+  // If the origin's name leads to Meridian, the direct responses are discarded.
   if (observed.direct.flat().some(({ headers }) => "meridian-request-id" in headers)) {
     const notDirect = { reason: "the origin's name leads to Meridian from this machine" };
     return { ...observed, plan: { ...step.plan, notDirect }, direct: [[], []] };
@@ -131,7 +131,7 @@ export async function observeAsUser(step: PlannedUrl, visitors: VisitorPair, por
   return observed;
 }
 
-/** An empty observation, and the function that adds rounds to it. */
+/** Returns an empty record of a URL's visits, and `play`, which sends requests and records their responses. */
 function visitsTo(
   { url, plan, destination }: PlannedUrl,
   visitors: VisitorPair,

@@ -7,13 +7,13 @@ import { isComparable } from "./differences.ts";
 import { hostsOfSite, type ObservedUrl, type UrlPlan } from "./observation.ts";
 import { observeAsGuests, observeAsUser, type PlannedUrl, twoGuests, userAndGuest, type VisitPorts } from "./visits.ts";
 
-/** The most URLs in one crawl, including redirect targets. */
+/** The maximum number of URLs in one crawl, including redirect targets. */
 export const COMPARED_URLS = 12;
-/** The most pages that are taken from the first page's links. */
+/** The maximum number of linked pages to visit. */
 export const COMPARED_PAGES = 4;
 export const COMPARED_FILES = 4;
 const COMPARED_FEEDS = 1;
-/** A walk begins no further URL after this time. */
+/** A crawl starts no new URL after this time. */
 const COMPARISON_MILLIS = 60_000;
 
 export interface WalkPorts extends VisitPorts {
@@ -33,7 +33,10 @@ export function walkAsGuests(start: URL, ports: WalkPorts): Promise<ObservedUrl[
   return walk(start, { observe: (step) => observeAsGuests(step, guests, ports), choose }, ports);
 }
 
-/** Crawls as a user with these `name=value` cookies and as a guest, among the URLs that `ofGuests` has visited. */
+/**
+ * Crawls the site as a logged-in user and as a guest, following only links that gave status 200 in the guests' crawl
+ * (`ofGuests`).
+ */
 export function walkAsUser(
   cookies: readonly string[],
   ofGuests: readonly [ObservedUrl, ...ObservedUrl[]],
