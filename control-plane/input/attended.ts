@@ -1,7 +1,7 @@
 // Whether a person runs this process and can answer a question. A pipeline may have a terminal too. `isAttended` has
 // wrangler's rule, because `deploy` must know whether wrangler will ask.
 
-/** The variables by which wrangler recognizes most pipelines. There it answers its own questions with yes. */
+/** The environment variables by which wrangler recognizes CI, where it answers its own questions with yes. */
 const PIPELINE_VARIABLE =
   /^(?:CI(?:_APP_ID|_BUILD_ID|_BUILD_NUMBER|_NAME)?|BUILD_(?:ID|NUMBER)|CONTINUOUS_INTEGRATION|RUN_ID|GITHUB_ACTIONS|GITLAB_CI|TF_BUILD|TEAMCITY_VERSION|CODEBUILD_BUILD_ARN|CF_PAGES|WORKERS_CI)$/;
 

@@ -2,9 +2,9 @@
 // **Decided: no encoding is guessed.** A wrong guess changes a URL or a protected path, and nothing would show it.
 
 export type DecodedText =
-  /** Without a byte order mark, and with a line feed for each line end. */
+  /** The text, without a byte order mark and with `\n` line ends. */
   | { readonly kind: "text"; readonly text: string }
-  /** `detail` completes "line N ...", and says what to do. */
+  /** A refusal. `detail` follows "line N" in the message, and says what to do. */
   | { readonly kind: "undecodable"; readonly line: number; readonly detail: string };
 
 const REMEDY = "save the file as UTF-8";
@@ -35,7 +35,8 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   const start = String.fromCharCode(...bytes.subarray(0, 8));
   const format = BINARY_FORMATS.find(([signature]) => start.startsWith(signature))?.[1];
   if (format !== undefined) return { kind: "undecodable", line: 1, detail: `is not text: the file is ${format}` };
-  // U+FFFD shows where invalid bytes are. A file that has that character was damaged before.
+  // Invalid bytes become U+FFFD, which gives their position. A file that already has that character is damaged, and is
+  // refused too.
   const text = decodeLeniently(bytes);
   const [zero, invalid] = [text.indexOf("\0"), text.indexOf("\uFFFD")];
   if (zero >= 0) {

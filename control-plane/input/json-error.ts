@@ -21,7 +21,7 @@ export function jsonError(text: string): JsonError | undefined {
   return { line: lines.length, column: (lines.at(-1)?.length ?? 0) + 1, detail };
 }
 
-/** The scanner's methods return the error at `at`, if they find one. */
+/** Scans a JSON text. Its methods return an error's description, or undefined; `at` is then the error's position. */
 class Scanner {
   at = 0;
   readonly #text: string;

@@ -64,7 +64,6 @@ export function countryNamed(text: string): string | undefined {
   return countries.get(plain(text));
 }
 
-/** The English name for a country's code. */
 export const countryName = (code: string): string => new Intl.DisplayNames(["en"], { type: "region" }).of(code) ?? code;
 
 function localeNames(style: "long" | "short"): Entry[] {
@@ -78,7 +77,7 @@ export function countryOfCity(text: string): string | undefined {
   return cities.get(plain(text));
 }
 
-/** A city's `latitude,longitude` if its country would lead to another region; undefined for all else. */
+/** A city's `latitude,longitude`, but only if its best region differs from its country's. */
 export function pointOfCity(text: string): string | undefined {
   const entries = CITY_POINTS.split(/;\s+/).map((entry) => entry.split(/ (?=\S+$)/));
   return entries.find(([name = ""]) => plain(name) === plain(text))?.[1];

@@ -5,12 +5,15 @@ import { gunzipSync } from "node:zlib";
 import { KiB, MiB } from "../../config/runtime/units.ts";
 import { decodeLeniently, decodeText } from "./decode-text.web.ts";
 
-/** The largest file: more than the longest list or configuration takes as UTF-16. */
+/** The maximum file size, enough for the longest list or configuration in UTF-16. */
 export const TEXT_FILE_BYTES = 64 * MiB;
 
 export type ReadText =
   | { readonly kind: "text"; readonly text: string }
-  /** `detail` begins with the file's name, and says what to do. `code`: the system's, such as `ENOENT`. */
+  /**
+   * A failure. `detail` begins with the file's name, and says what to do. `code` is a system error code such as
+   * `ENOENT`.
+   */
   | { readonly kind: "unreadable"; readonly detail: string; readonly code?: string | undefined };
 
 const REASONS: Readonly<Record<string, string>> = {
@@ -19,7 +22,7 @@ const REASONS: Readonly<Record<string, string>> = {
   EACCES: "you may not read it",
 };
 
-/** Whether a file that is compressed with gzip is unpacked, or refused with that advice. */
+/** Whether a gzipped file is unpacked or refused. */
 export type Gzip = "unpack" | "refuse";
 
 /** Layers of gzip that are unpacked: servers compress a `.gz` file once more. */
@@ -75,7 +78,7 @@ class Pieces {
     this.#name = name;
   }
 
-  /** Returns whether there is room for more. */
+  /** Appends a chunk, and returns whether the size limit still holds. */
   add(piece: Uint8Array): boolean {
     this.#pieces.push(piece);
     this.#length += piece.byteLength;

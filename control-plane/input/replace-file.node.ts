@@ -25,7 +25,7 @@ import { dirname, isAbsolute, join, sep } from "node:path";
  */
 const NOT_REPLACEABLE = ["EACCES", "EPERM", "EROFS", "EBUSY", "EXDEV", "ENOENT", "ENOTSUP", "EINVAL"];
 
-/** A name for an open descriptor, such as `/dev/stdout`. Its holder would not see a new file. */
+/** Matches paths of open descriptors, such as `/dev/stdout`, which must be written in place. */
 const DESCRIPTOR = /^\/(?:dev\/(?:std|fd\/)|proc\/)/;
 
 /** Replaces or creates the file at `path`. Throws the system's error, also if the file is read-only. */
@@ -47,12 +47,12 @@ export function replaceFile(path: string, content: string | Uint8Array): void {
 function targetOf(path: string): string {
   if (!lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) return path;
   const link = readlinkSync(path);
-  // `join` would shorten `..`, which is wrong after a linked folder.
+  // `path.join` is avoided because it would resolve `..` textually, which is wrong after a symlinked folder.
   return targetOf(isAbsolute(link) ? link : dirname(path) + sep + link);
 }
 
 function writeAndRename(file: string, content: string | Uint8Array, old: Stats | undefined): void {
-  // A rename would also replace a read-only file.
+  // Throws for a read-only file, which a rename would replace regardless.
   if (old !== undefined) accessSync(file, constants.W_OK);
   const temporary = join(realpathSync.native(dirname(file)), `.meridian-${randomUUID()}.tmp`);
   try {

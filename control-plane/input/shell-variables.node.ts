@@ -25,7 +25,6 @@ export function setVariables(variables: Readonly<Record<string, string>>, host: 
   );
 }
 
-/** The lines that remove these variables. */
 export function unsetVariables(names: readonly string[], host: Host = process): string[] {
   if (hasPosixShell(host)) return [indent(`unset ${names.join(" ")}`)];
   return forWindows(
