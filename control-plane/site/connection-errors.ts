@@ -80,7 +80,7 @@ const ERRORS: ReadonlyMap<string, ConnectionError> = new Map([
  * something may have been sent.
  */
 export function connectionError(code: string, detail: string): ConnectionError {
-  // The client's own parser has no code for the responses of servers that speak another protocol.
+  // undici's error for a response that is not HTTP has no code, so its message is matched.
   const known = ERRORS.get(code === "" && /expected HTTP\//i.test(detail) ? "HPE_INVALID_CONSTANT" : code);
   if (known !== undefined) return known;
   // OpenSSL's own codes, which all occur before a byte of the request is written.

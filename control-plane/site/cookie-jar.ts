@@ -3,7 +3,7 @@
 
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
 
-/** The most cookies in a jar. Browsers keep at least as many for a site (RFC 6265 section 6.1). */
+/** The maximum number of cookies in a jar. Browsers keep at least as many for a site (RFC 6265 section 6.1). */
 const COMPARED_COOKIES = 50;
 
 export interface ParsedCookie {
@@ -13,7 +13,6 @@ export interface ParsedCookie {
   readonly attributes: ReadonlyMap<string, string>;
 }
 
-/** Reads the value of one `Set-Cookie`. */
 export function parseSetCookie(line: string): ParsedCookie {
   const [[name, value] = ["", ""], ...rest] = line.split(";").map((part): [string, string] => {
     const [left = "", ...right] = part.split("=");
@@ -30,7 +29,7 @@ export class CookieJar {
   receive(lines: readonly string[], requestPath: string, now: EpochMillis): void {
     for (const { name, value, attributes } of lines.map(parseSetCookie)) {
       const maxAge = attributes.get("max-age");
-      // Without a lifetime this is NaN, which never runs out.
+      // NaN for a session cookie, which therefore never expires.
       const leftMillis =
         maxAge === undefined ? Date.parse(attributes.get("expires") ?? "") - now : 1_000 * Number(maxAge);
       const isExpired = leftMillis <= 0;

@@ -13,7 +13,7 @@ export type CrawlOutcome = { readonly response: SeenResponse; readonly hosts: re
 
 /** A command's limits and callbacks for a crawl. */
 export interface Crawler {
-  /** The most URLs to visit, with the targets of redirects. */
+  /** The maximum number of URLs to visit, including redirect targets. */
   readonly maxUrls: number;
   readonly linksOf: "first-page" | "every-page";
   visit(step: CrawlStep): Promise<CrawlOutcome>;
@@ -38,7 +38,7 @@ export async function crawl(start: URL, crawler: Crawler): Promise<void> {
     const { response, hosts } = outcome;
     const target = redirectTarget(response, url);
     if (target !== undefined) {
-      // Every browser follows a redirect, so its parameters are no reason for suspicion.
+      // Unlike a link, a redirect is followed even with unknown query parameters, as any browser would.
       if (hosts.includes(target.host) && !namesAction(target, destination))
         steps.push({ url: target, destination, isRedirect: true });
     } else if (wantsLinks && htmlOf(response) !== "") {
@@ -58,7 +58,7 @@ function oneForEachUrl(links: readonly PageLink[], except: readonly string[]): P
 /** How many links of each kind to follow. */
 export type LinkQuota = Readonly<Record<"pages" | "files" | "feeds", number>>;
 
-/** Some pages, files and feeds. Those of different folders and types come first, because they differ in their rules. */
+/** Chooses links up to `quota`, preferring different folders and types, whose caching rules may differ. */
 export function someOfEachKind(links: readonly PageLink[], quota: LinkQuota): PageLink[] {
   const groups = Map.groupBy(links, ({ url, destination }) => `${destination} ${url.pathname.split("/")[1]}`);
   const types = Map.groupBy(links, ({ destination }) => destination);

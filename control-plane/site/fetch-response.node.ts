@@ -118,7 +118,7 @@ async function contentOf(
   };
   const timer = millis === undefined ? undefined : setTimeout(leave, millis);
   try {
-    // The pipeline's errors are thrown by the loop.
+    // The callback can ignore errors, because the loop throws them.
     for await (const chunk of decoder === undefined ? body : pipeline(encoded, decoder(), () => undefined)) {
       chunks.push(chunk);
       length += chunk.length;
@@ -132,7 +132,7 @@ async function contentOf(
   const content = Buffer.concat(chunks, Math.min(length, COMPARED_BYTES));
   const isWhole = !isLate && length === content.length;
   if (/^text\/|json|xml|javascript/i.test(type)) return { body: content.toString(), isWhole };
-  // The digest is short, because the comparison would mask a longer one as a random token.
+  // The digest is short, because stable-text.ts would mask a longer one as a random token.
   return {
     body: `${content.length} bytes, digest ${createHash("sha256").update(content).digest("hex").slice(0, 8)}`,
     isWhole,

@@ -5,7 +5,7 @@ import { defaultTreeAdapter, parse, type DefaultTreeAdapterTypes as Tree } from 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { htmlOf, type SeenResponse } from "./response.ts";
 
-/** The most elements that are read of a page. The parser's time grows with their number times their depth. */
+/** The maximum number of elements parsed in a page. The parser's time grows with their number times their depth. */
 const PAGE_ELEMENTS = 50_000;
 const PAGE_DEPTH = 512;
 /** How much of a link's or title's text is retained: enough for a label, and not the whole teaser of an article. */
@@ -48,7 +48,7 @@ function extend(element: PageElement | undefined, text: string): void {
 
 function treeOf(html: string): Tree.Document {
   const document = defaultTreeAdapter.createDocument();
-  // Only an exception stops the parser.
+  // Thrown to stop the parser, which offers no other way.
   const enough = new Error("the page is beyond the limits");
   let [count, depth] = [0, 0];
   const treeAdapter: typeof defaultTreeAdapter = {

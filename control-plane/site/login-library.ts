@@ -11,7 +11,10 @@ export type FetchFromServer = (
 const resetLink = (target: string): string =>
   `/api/auth/reset-password/meridian?callbackURL=${encodeURIComponent(target)}`;
 
-/** The host of better-auth's base URL in requests for `host`. Undefined if the site has no better-auth. */
+/**
+ * The host at which better-auth, a login library, expects logins when it receives this `Host`. Undefined if the site
+ * does not use it.
+ */
 export async function loginHostOf(fetchFromServer: FetchFromServer, host: string): Promise<string | undefined> {
   const alive = await fetchFromServer("/api/auth/ok", host);
   if (alive?.status !== 200 || !/json/.test(alive.headers["content-type"] ?? "")) return undefined;
@@ -20,7 +23,7 @@ export async function loginHostOf(fetchFromServer: FetchFromServer, host: string
   return target?.searchParams.get("error") === "INVALID_TOKEN" ? target.host : undefined;
 }
 
-/** Whether a site with better-auth refuses logins from `origin`, a scheme and a host, in requests for `host`. */
+/** Whether the login library better-auth refuses this `Origin` in requests with this `Host`. */
 export const refusesLoginsFrom = async (
   fetchFromServer: FetchFromServer,
   host: string,

@@ -4,7 +4,8 @@
 import { KiB } from "../../config/runtime/units.ts";
 
 /**
- * The most header bytes that the cache accepts from an origin (`ORIGIN_HEADER_BYTES`). A check must not accept more.
+ * The maximum size of headers that the cache accepts from an origin (`ORIGIN_HEADER_BYTES`). A check must not accept
+ * more.
  */
 export const DIRECT_HEADER_BYTES = 96 * KiB;
 

@@ -14,14 +14,13 @@ const VERSION = /\?.*\d|(?=\w*(?:\d|[A-Z]\w*[A-Z]))\w{8,}|[@/]v?\d+\.\d+\.\d+/;
 /** A script's or style sheet's name that changes with each build. */
 export const HASHED_NAME = /^[^?]*?[/.-](?=[\w-]{0,7}[\dA-Z])(?:\w{8,}|[\w-]{8})(?:\.\w+)?\.(?:m?js|css)(?:\?|$)/;
 
-/** Whether a change would stay unseen for long, if the response for `path` is cached for so many seconds. */
+/** Whether caching a response for `seconds` would hide a change for hours. False for immutable or versioned files. */
 export function staysOldForLong(path: string, response: SeenResponse, seconds: number): boolean {
   const { status } = response;
   if (status !== 200 || seconds < LONG_SECONDS || isImmutable({ status, headers: headersOf(response) })) return false;
   return /html|json|(?<!svg\+)xml/.test(mediaTypeOf(response)) || !VERSION.test(path);
 }
 
-/** A long lifetime in hours or days. */
 export function longTimeText(seconds: number): string {
   const hours = Math.round(seconds / HOUR_SECONDS);
   return hours < 48 ? `${hours} hours` : `${Math.round(hours / 24)} days`;

@@ -10,7 +10,7 @@ import { wordsOf } from "./stable-text.ts";
 
 /** A command begins no further request for quirks after this time. */
 export const QUIRKS_MILLIS = 20_000;
-/** Each kind of quirk is looked for in at most so many responses. */
+/** The maximum number of responses tested for each quirk. */
 const SAMPLES = 4;
 /** The shortest text that is tested for compression, which saves little below that. */
 const COMPRESSED_CHARACTERS = 1 * KiB;
@@ -62,13 +62,14 @@ export async function findQuirks<Sample extends QuirkSample>(
   const pages = good.filter(isPage);
   const files = good.filter((one) => /css|javascript|json/.test(mediaTypeOf(one)));
   const markdown = await those(likelyMarkdown(pages), (page) => offersMarkdown(page, repeatUntilThrottled));
-  // Servers compress by type and by `Cache-Control`, so a page says nothing about the files.
+  // One page and one file are tested, because servers compress by type and by `Cache-Control`.
   const uncompressed = await those([pages, files].flatMap(longest), (one) =>
     stopsCompressing(one, repeatUntilThrottled),
   );
   const varying = [...pages, ...files].filter((one) => variesBy(one).includes("user-agent")).slice(0, SAMPLES);
   const alike = await those(varying, (one) => suitsAllDevices(one, host, repeatUntilThrottled));
-  // `Vary` is reported only if no sample needs it, because one server setting usually adds it to all responses.
+  // `Vary: User-Agent` is reported as needless only if no tested response needs it, because one server setting usually
+  // adds it to all responses.
   return { markdown, uncompressed, needlessVary: alike.length === varying.length ? alike : [] };
 }
 
@@ -98,7 +99,7 @@ async function offersMarkdown<Sample>(page: Sample, repeat: Repeat<Sample>): Pro
   if (response === undefined) return false;
   const isText = response.status === 200 && /^text\/(?:(?:x-)?markdown|plain)$/.test(mediaTypeOf(response));
   const leadsToText = /\.mdx?$/.test(pathOnly(response.headers.location ?? ""));
-  // A bot wall may have begun to respond to every request with a plain text.
+  // The page is requested again, to rule out a bot blocker that has begun to send plain text for everything.
   return (isText || leadsToText) && isPage(await repeat(page, {}));
 }
 

@@ -27,10 +27,9 @@ export interface SeenResponse {
   readonly isWhole: boolean;
 }
 
-/** Why there is no response. `code` is the system's or TLS's. */
+/** Why a request got no response, with an error code such as `ECONNREFUSED`. */
 export type NoResponse = ConnectionError & { readonly code: string };
 
-/** The headers as the cache's rules take them. */
 export const headersOf = ({ headers, setCookies }: SeenResponse): HeadersList =>
   HeadersList.from([
     ...Object.entries(headers).filter(([name]) => name !== "set-cookie"),

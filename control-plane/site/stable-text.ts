@@ -48,7 +48,8 @@ export function departureFrom(
   pattern: TextPattern,
   words: readonly string[],
 ): { readonly expected: string; readonly found: string } | undefined {
-  // `isMaskOf` accepts a random token that has escaped masking by chance.
+  // The first differing word. `isMaskOf` tolerates a random token that happened not to look like one, and so was not
+  // masked.
   const index = pattern.findIndex((word, at) => word !== undefined && word !== words[at] && !isMaskOf(word, words[at]));
   if (index < 0 && words.length === pattern.length) return undefined;
   const start = index < 0 ? Math.min(pattern.length, words.length) : index;
