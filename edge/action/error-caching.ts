@@ -25,8 +25,8 @@ const FOR_PROXIES = /^(?:.+-cache-control|surrogate-control)$/i;
 export function rulesForError({ remove = [], set = {}, add = {} }: Rules, error: HeadersList): Rules {
   const applies = ([name, value]: readonly [string, string]): boolean =>
     !(FOR_BROWSERS.test(name) || FOR_PROXIES.test(name)) || forbidsReuse(name, value, error);
-  // Rules may not remove an error's caching headers: a browser could then guess a lifetime for a 404 (RFC 9111 section
-  // 4.2.2).
+  // Rules may not remove an error's caching headers for browsers, which could then guess a lifetime for a 404 (RFC 9111
+  // section 4.2.2).
   const mayRemove = (name: string): boolean =>
     !FOR_BROWSERS.test(name) &&
     !(FOR_PROXIES.test(name) && forbidsReuse(name, error.get(name.toLowerCase()) ?? "", error));

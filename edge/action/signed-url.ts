@@ -184,8 +184,8 @@ function spellingsOf(target: string, sent: string): string[] {
 }
 
 /**
- * Whether a path is inside the signed folder `prefix`. A path with an escaped slash or backslash after the prefix is
- * not.
+ * Whether a path is inside the signed folder `prefix`. Folders are signed with plain slashes, so a path with an escaped
+ * slash or backslash after the prefix is not.
  */
 function isSignedFor(path: string, prefix: string): boolean {
   return isBelow(path, prefix) && !/%2f|%5c/i.test(path.slice(prefix.length));
