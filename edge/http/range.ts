@@ -71,6 +71,7 @@ export function selectRange(
 export function rangeSpecs(rangeHeader: string): readonly RangeSpec[] | undefined {
   const set = /^bytes=(.*)$/i.exec(rangeHeader)?.[1];
   if (set === undefined) return undefined;
+  // Empty members are skipped (section 5.6.1.2).
   const members = set
     .split(",")
     .map((member) => member.replace(/^[ \t]+|[ \t]+$/g, ""))

@@ -80,7 +80,8 @@ function surrogateDirectives(value: string, headers: HeadersList): Directives | 
     .map(([directive]) => directive);
   const directives = parseCacheControl(ours.join(", "));
   if (directives.maxAge === undefined && !directives.noStore && !directives.private) return undefined;
-  // `private` in `Cache-Control` still applies: no standard lets `Surrogate-Control` override it.
+  // `private` in `Cache-Control` still applies: no standard lets `Surrogate-Control` override it, nor does the CDN that
+  // made that header popular.
   return { ...directives, private: directives.private || parseCacheControl(headers.get("cache-control")).private };
 }
 
