@@ -54,7 +54,10 @@ export function isForOtherKeys(config: Config, { context }: TierRequest): boolea
   return isForStore(context) && !agrees(config, context);
 }
 
-/** Adds to a response's metadata whether this shard has the request's key rules. If not, it removes the grants. */
+/**
+ * Adds to a response's metadata whether this shard has the request's key rules, and removes the grants if not. Only for
+ * a request that the shard has not declined.
+ */
 export function metaForSender(config: Config, { context }: TierRequest, meta: ResponseMeta): ResponseMeta {
   // mutant: granted-under-other-key-rules
   if (!isForStore(context) && !agrees(config, context)) return { ...meta, ...NO_GRANTS };
