@@ -95,7 +95,10 @@ export type Observation =
       readonly isLongPoll: boolean;
       readonly isArriving?: true | undefined;
     }
-  /** A fill's response may be a one-off, because the origin has not confirmed it yet (one-off.ts). */
+  /**
+   * A fill's response may be a one-off, because the origin has not confirmed it yet. `confirmed`: a fill has shown that
+   * the URL has no one-offs (one-off.ts).
+   */
   | { readonly kind: "unconfirmed"; readonly fill: Unconfirmed }
   | { readonly kind: "confirmed" }
   /** A fill's response is unlike what visitors got. Without `outline`, it is private. */
