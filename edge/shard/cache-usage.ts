@@ -14,7 +14,7 @@ import { type EvictionCounts, noEvictions } from "../store/eviction-counts.ts";
  * for longer may run in another isolate, whose figures must not be overwritten from here.
  */
 export const NEIGHBOUR_MILLIS = 900_000;
-/** The most series that one shard's report adds to the counters. */
+/** The maximum number of metric series that one shard's report adds to the counters. */
 const SERIES_OF_SHARD = 14;
 /**
  * How many of a region's shards report their usage and evictions. The series of all 256 shards would fill the region's
@@ -52,7 +52,7 @@ export class ShardUsage {
     this.#isSampled = index < SAMPLED_SHARDS;
   }
 
-  /** Adds the shard's counts to `counters`, and sets the gauges that this isolate can vouch for. */
+  /** Adds the shard's evictions and disk writes to `counters`, and sets its usage gauges if it was active recently. */
   report(counters: Counters, store: EntryStore, now: EpochMillis): void {
     const labels = { shard: this.#shard };
     const { isRequested, disk } = this;
@@ -106,7 +106,7 @@ export function reportUsage(
   now: EpochMillis,
 ): void {
   if (!counters.dirty && ![...shards.values()].some(({ isRequested }) => isRequested)) return;
-  // The memory that the store lends to other uses may have grown since the last request.
+  // The store shrinks when flights, for example, need its memory. They may have grown since the last request.
   store.evict();
   for (const [name, usage] of [...shards]) {
     if (counters.room < SERIES_OF_SHARD) return;

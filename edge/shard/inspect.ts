@@ -73,7 +73,7 @@ export interface Inspection {
   readonly isInAnyCoding: boolean;
   /** Why edges get no copy, if the reason is the fresh entry's size or a recent change by an unsafe method. */
   readonly notCopied?: "large" | "changed" | undefined;
-  /** Why a fetch would go to the primary, if the origin has replicas. */
+  /** Why a fetch would go to the primary origin instead of one of its replicas. */
   readonly doubt?: Doubt | undefined;
   /** Why the image lacks the requested rendition, if a note with the reason is stored. */
   readonly whyOriginal?: ImageReason | undefined;
@@ -115,7 +115,7 @@ export function inspect(
   if (own === undefined && shardRequest.request.method === "GET") restoreFirstVisit(ports, shardRequest);
   const whole = whyWhole(ports, reuseCheck, shardRequest, own?.entry);
   const lookup = whole?.isPrivate ? "unshared" : own && lookupOf(reuseCheck, shardRequest, own.entry);
-  // A body on disk is not read here, and every body that fits there also fits an edge.
+  // Only an entry in memory can be too large for an edge's copy: every body on disk is small enough.
   const isLarge = own !== undefined && lookup === "fresh" && own.tiers.includes("memory") && !fitsEdge(own.entry);
   return {
     v: 1,
@@ -159,7 +159,7 @@ function whyWhole(
   if (sharing.kind !== "stored" && reuseCheck.hasUnlistedHeader(shardRequest, vary))
     return { cause: "vary-withheld", isPrivate: true };
   if (sharing.kind !== "scout" && sharing.kind !== "compare") return undefined;
-  // One private response does not end the scouts, but the next response is likely to be private for the same reason.
+  // Scouts continue after one private response. Report its reason, which is likely to apply again.
   const last = lastReason(reuseCheck.knownOf(shardRequest).known.markers, shardRequest.visitor, ports.now());
   return { cause: last ?? (sharing.kind === "compare" ? sharing.cause : "scout"), isPrivate: false };
 }

@@ -9,7 +9,7 @@ import { ageAt } from "../http/stored-response.ts";
 import { causeOf } from "../observe/cause.ts";
 import type { TierRequest, TierResponse } from "../tier/tier.ts";
 
-/** The most characters that a traced response retains of its URL, and of each member of Cache-Status. */
+/** The length to which a response's URL, and each member of its Cache-Status, is cut when recorded for look-ups. */
 export const TRACED_CHARACTERS = 512;
 /**
  * How many hits, and how many other responses, an isolate remembers, at about 700 bytes each. They are few, because
@@ -26,13 +26,16 @@ export class Observed {
     this.#watch = { filters, until: addMillis(now, lasts) };
   }
 
-  /** The listeners' filters and how long they last, for edges. Undefined if there are no listeners. */
+  /** The filters of `meridian tail`'s listeners, and how long they last. Undefined if nobody listens. */
   watch(now: EpochMillis): TailWatch | undefined {
     if (this.#watch === undefined || this.#watch.until <= now) return undefined;
     return { filters: this.#watch.filters, lasts: millis(this.#watch.until - now) };
   }
 
-  /** Records a response for look-ups by request id, and adds the listeners' filters to its metadata for the edge. */
+  /**
+   * Records a response for look-ups by request id, and adds the filters of `meridian tail` to its metadata for the
+   * edge.
+   */
   released({ context, method }: TierRequest, response: TierResponse, now: EpochMillis): TierResponse {
     const { status, meta } = response;
     const { requestId, tier, route, url, content } = context;

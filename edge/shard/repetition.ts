@@ -19,9 +19,10 @@ export function takesOvertaken(
   overtaken: number,
 ): boolean {
   const { tier, takesOvertaken: isOffered, waitedFor, isPrefetch } = request.context;
-  // The owners of segments check the manifest again, and a prefetch is sent only to have its response stored.
+  // An overtaken manifest is useless, because its segments' owners check it again. A prefetch needs a response that is
+  // stored.
   if ((result.kind === "stored" && isManifest(result.entry)) || isPrefetch) return false;
-  // A shard of an earlier release would serve the response to later requests too.
+  // A shard must opt in, because earlier releases would serve an overtaken response to later requests too.
   if (tier === "shield") return isOffered === true;
   // mutant: overtaken-without-repetition
   if (overtaken === 0 && waitedFor === undefined && !isRepetition(result)) return false;

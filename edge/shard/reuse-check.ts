@@ -75,7 +75,6 @@ export class ReuseCheck {
     return trustOf(leaseState, route, request.context.tier, this.#ports.now());
   }
 
-  /** Decides what a request may share, given the result of its lookup. */
   plan(shardRequest: ShardRequest, found: Found = this.look(shardRequest)): LookupPlan {
     const { sharing, vary } = this.planWith(shardRequest, found.kind === "entry" ? found.entry : undefined);
     if (found.kind !== "entry" || sharing.kind === "stored") return { sharing, vary, found };
@@ -237,7 +236,7 @@ export class ReuseCheck {
   /** The stored response whose validators are sent with the fetch, if a 304 would be of use. */
   entryToConfirm(shardRequest: ShardRequest, found: Found): Entry | undefined {
     if (found.kind !== "entry" || found.reuse.kind !== "revalidate") return undefined;
-    // A 304 would not bring the bytes that a part lacks.
+    // Do not revalidate a partial entry that lacks the requested bytes: a 304 would not bring them.
     if (!canServeFromPart(shardRequest.request, found.entry)) return undefined;
     // mutant: a-date-proves-without-a-lease
     return this.trust(shardRequest) !== "ask" || isProvenByConfirmation(found.entry.response.headers)
@@ -279,7 +278,7 @@ function isExpiredPage(
   const { demand, fill } = request.context;
   // mutant: stale-for-a-refresh
   if (demand?.waits === false || fill?.isSpare) return false;
-  // The shard would store the page as one that has survived the purge.
+  // Never serve a soft-purged page: the shard below would store it as if it had survived the purge.
   // mutant: soft-purged-from-the-shield
   if (verdict !== "alive") return false;
   const { freshness } = response;

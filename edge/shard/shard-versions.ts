@@ -101,7 +101,7 @@ export class ShardVersions<Parts> {
   #before: readonly VersionId[] = [];
   readonly #fetching = new Map<VersionId, Promise<WholeVersion | undefined>>();
 
-  /** The parts for the compiled configuration. Use them for work that depends on no route. */
+  /** The core and next tier of the compiled configuration. Use them for work that depends on no route. */
   readonly any: Parts;
 
   constructor(context: ShardVersionsContext<Parts>) {
@@ -109,7 +109,7 @@ export class ShardVersions<Parts> {
     this.any = this.#partsOf(COMPILED, context.compiled).parts;
   }
 
-  /** The parts of every version, since an invalidation must reach all versions. */
+  /** The core and next tier of every version, since an invalidation must reach all versions. */
   get all(): readonly Parts[] {
     return [...this.#made.values()].map(({ parts }) => parts);
   }
@@ -137,11 +137,14 @@ export class ShardVersions<Parts> {
   async #consult(vector: Vector): Promise<void> {
     const { purgeState } = this.#context;
     await purgeState.consult(vector, ANY_LEASE);
-    // Otherwise a shard that restarts while its hub is down would revert its edges to the compiled version.
+    // Fall back to the stored versions, or a shard that restarts while its hub is down would revert its edges to the
+    // compiled version.
     await purgeState.restoreVersions(async () => (await this.#stored())?.active);
   }
 
-  /** Gets the hub's versions even under a live lease, and adopts them. False as for `takeOver`. */
+  /**
+   * Gets the hub's versions even under a live lease, and adopts them. False if this region's version cannot be fetched.
+   */
   async adoptLatest(): Promise<boolean> {
     await this.#context.purgeState.syncNow();
     await this.#consult({});
@@ -243,7 +246,7 @@ export class ShardVersions<Parts> {
   #partsOf(id: VersionId, config: Config): VersionParts<Parts> {
     const known = this.#made.get(id);
     if (known !== undefined) return known;
-    // Replaced versions retain their parts, so that late requests under them can still join their flights.
+    // Replaced versions retain their cores, so that late requests under them can still join their flights.
     const needed = [COMPILED, ...this.#inUse, ...this.#before];
     for (const old of this.#made.keys()) if (!needed.includes(old)) this.#made.delete(old);
     const isReported = (url: string): boolean => this.#isReported(id, url);

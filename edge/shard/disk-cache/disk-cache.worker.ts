@@ -18,7 +18,7 @@ export const DISK_CACHE_AFTER_MILLIS = 50;
 /** How long a shard writes nothing after a failure. Its disk is probably full, and each attempt breaks responses. */
 export const DISK_CACHE_PAUSE_MILLIS = 600_000;
 
-/** For the isolate's shards that are writing, or whose last write has failed: when each may write again. */
+/** When each shard may write to its disk again, by name. A shard is listed during a write, and after a failed one. */
 const pausedUntil = new Map<string, EpochMillis>();
 
 interface ShellPorts extends DiskCachePorts {

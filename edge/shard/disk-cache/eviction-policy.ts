@@ -21,17 +21,21 @@ export const byFrequency = (frequencies: Frequencies): EvictionPolicy => ({
   admitsAll: false,
 });
 
-/** Enough slots for about 100,000 keys. With more keys, the order among the oldest becomes random. */
+/**
+ * The size of the table of last uses: enough for about 100,000 keys. With more keys, the order among the oldest becomes
+ * random.
+ */
 const RECENCY_SLOTS = 2 ** 18;
 
-/** Evicts the least recently used row. A key shares its two slots with other keys, so it may seem too recent. */
+/**
+ * Evicts the least recently used row. Keys share the cells that record their last use, so a key may seem too recent.
+ */
 export class ByRecency implements EvictionPolicy {
   readonly admitsAll = true;
-  /** The sequence number of each slot's last use, modulo 2^32. */
+  /** A table, indexed by key hash, with the sequence number of the last use, modulo 2^32. */
   readonly #lastUses = new Uint32Array(RECENCY_SLOTS);
   #uses = 0;
 
-  /** The memory that this policy occupies. */
   get bytes(): Bytes {
     return bytes(this.#lastUses.byteLength);
   }
@@ -47,5 +51,5 @@ export class ByRecency implements EvictionPolicy {
   }
 }
 
-/** A key's two slots. The low and the high half of the hash are independent. */
+/** A key's two indexes in the table of last uses, from independent halves of its hash. */
 const slotsOf = (hash: number): readonly number[] => [hash % RECENCY_SLOTS, Math.floor(hash / 2 ** 26) % RECENCY_SLOTS];

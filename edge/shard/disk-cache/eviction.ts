@@ -15,7 +15,7 @@ import { countVictim, type EvictionCounts, noEvictions } from "../../store/evict
 import type { EvictionPolicy } from "./eviction-policy.ts";
 import { type DiskCacheRows, entryOf, idsOfUrl, keyHashOf, parseHead } from "./row.ts";
 
-/** The number of rows in a sample, and the most rows that are evicted from one sample. */
+/** The number of rows in an eviction sample, and how many of them may be evicted. */
 const SAMPLED_ROWS = 64;
 const EVICTED_TOGETHER = 16;
 /** A write is refused after this many samples, unless the policy admits every row. */
@@ -28,7 +28,6 @@ const DELETED_FOR_A_WRITE = SAMPLES_FOR_A_WRITE * EVICTED_TOGETHER;
  */
 const SEARCHED_ROWS = 32;
 
-/** A row's id, and the `size` of its body in bytes. */
 interface SizedRow {
   readonly id: number;
   readonly size: number;
@@ -44,7 +43,7 @@ export class Eviction {
   readonly #rows: DiskCacheRows;
   readonly #capacity: Bytes;
   readonly #policy: EvictionPolicy;
-  /** The id after the last sample for eviction. */
+  /** The row id at which the next eviction sample begins. */
   #next: number;
   /**
    * The search for purged rows: the id after its last sample, and the purge set's version when this pass began. An
@@ -161,7 +160,8 @@ function inspect(json: string, purges: PurgeSet | undefined): { entry: Entry; ve
     const head = parseHead(json);
     if (head === undefined) return undefined;
     const entry = entryOf(head, undefined, undefined);
-    // A segment's row lacks its file's tags and headers. Marked immutable, it matches no purge that spares the file.
+    // A segment's row lacks its file's headers. Assume that the file is immutable, so that a purge which spares such
+    // files deletes no segments.
     const target = entry.objectBytes === undefined ? entry.target : { ...entry.target, isImmutable: true as const };
     return { entry, verdict: purges?.verdict(target, entry.seen) ?? "alive" };
   } catch {

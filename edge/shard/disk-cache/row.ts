@@ -145,7 +145,10 @@ const rulesOf = ({ status, headers, freshness }: StoredResponse): string =>
 export const isUsable = (head: RowHead, policy: Policy): boolean =>
   (head.response.policy === versionOf(policy) || differsOnlyForCookies(head, policy)) && !hasMoved(head, policy);
 
-/** Release 35d78f91 had `storeSetCookie: "explicit"` by default. That made no difference to a row without a cookie. */
+/**
+ * Whether a row without `Set-Cookie` was stored under this policy, except for `storeSetCookie: "explicit"`, the default
+ * of release 35d78f91.
+ */
 const differsOnlyForCookies = ({ response }: RowHead, policy: Policy): boolean =>
   response.policy === versionOf({ ...policy, storeSetCookie: "explicit" }) &&
   response.fields.every(([name]) => name !== "set-cookie");

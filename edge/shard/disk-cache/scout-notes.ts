@@ -1,5 +1,5 @@
-// Stores scouts' results on disk. On a quiet site, a shard loses its memory between two visits of /about. Every visitor
-// would then be the first, and the page would never be cached. A lost note only costs one more scout.
+// Stores scouts' results on disk, as *notes*. On a quiet site, a shard loses its memory between two visits of /about.
+// Every visitor would then be the first, and the page would never be cached. A lost note only costs one more scout.
 //
 // Notes are rows with negative ids, which lookups and eviction skip. They have a fixed number of slots, chosen by hash.
 
@@ -10,16 +10,16 @@ import type { ScoutNote } from "../../sharing/predictor.ts";
 import type { DiskCacheRow, DiskCacheRows } from "./row.ts";
 
 const MAX_NOTES = 16_384;
-/** The size limit of a note. A note has about 400 characters, and more if its response has many tags. */
+/** The size limit of a scout's saved result. Usually it has about 400 characters, and more with many tags. */
 const NOTE_BYTES = 4 * KiB;
-/** The largest share of the disk that notes may occupy. */
+/** The largest share of the disk that scouts' results may occupy. */
 const SHARE_OF_DISK = 1 / 16;
 /**
- * The rate limit for writing notes, because rows are billed. A shard that sees more new URLs than this is busy, and
- * keeps its isolate.
+ * The rate limit for writing scouts' results, because rows are billed. A shard that sees more new URLs than this is
+ * busy, and keeps its isolate.
  */
 export const NOTE_RATE = { burst: 100, perSecond: 0.05 } as const;
-/** Notes expire after a week, because the page has probably changed by then. */
+/** A scout's saved result expires after a week, because the page has probably changed by then. */
 export const NOTE_MILLIS = 7 * 86_400_000;
 
 /** The JSON in `DiskCacheRow.head`. */
@@ -45,7 +45,7 @@ export class ScoutNotes {
     return this.#unwritten.size > 0;
   }
 
-  /** Queues a note for the next batch. Returns whether the note will be written. */
+  /** Queues a scout's result for the disk's next batch. Returns whether it will be written. */
   offer(key: string, note: ScoutNote, now: EpochMillis): boolean {
     const head = JSON.stringify({ keyHash: shortHash(key), at: now, note } satisfies NoteHead);
     if (head.length > NOTE_BYTES) return false;
@@ -57,7 +57,7 @@ export class ScoutNotes {
     return true;
   }
 
-  /** Drops an unwritten note, because its page has been stored. */
+  /** Drops a scout's unwritten result, because its page has been stored. */
   withdraw(key: string): void {
     this.#unwritten.delete(this.#idOf(key));
   }
@@ -68,7 +68,7 @@ export class ScoutNotes {
     return rows;
   }
 
-  /** The unexpired note for a key, if there is one. Throws if its row cannot be read. */
+  /** A scout's unexpired result for a key, if any. Throws if its row cannot be read. */
   find(key: string, now: EpochMillis): ScoutNote | undefined {
     const id = this.#idOf(key);
     const [row] = this.#rows.rowsIn({ first: id, last: id });

@@ -81,7 +81,10 @@ interface Engine {
   readonly ending?: (written: number) => Uint8Array;
 }
 
-/** The range of window sizes, as powers of two. A usual page fits; larger windows would cost each encoder megabytes. */
+/**
+ * The range of compression window sizes, as powers of two. A usual page fits; larger windows would cost each encoder
+ * megabytes.
+ */
 const WINDOW = { min: 16, max: 18 } as const;
 
 const GZIP = { level: 5 } as const;
@@ -244,7 +247,7 @@ class Coded implements ByteSource {
     engine.coder.on("end", () => this.#finish("complete"));
     engine.coder.on("error", (cause) => {
       this.#finish({ cause });
-      // The source may be a decoder, which would wait for its reader for ever.
+      // Cancel the source: if it is a decoder, it would otherwise wait for its reader for ever.
       this.#source.cancel();
     });
     return engine;

@@ -40,7 +40,7 @@ export class OversizedResponses {
 
   /** Whether the fetch must send `Accept-Encoding: identity`. A client's own request retains its encodings. */
   needsPlain({ context, keyed, isOwn }: UpstreamRequest): boolean {
-    // A server that compresses would respond to the range with the whole file, under another entity tag.
+    // Request a plain segment unencoded: a server that compresses would send the whole file, under another ETag.
     if (context.segment !== undefined) return context.segment.isEncoded !== true;
     return !isOwn && this.#sightings.size > 0 && this.#sightings.get(hash32(keyed.key))?.kind === "coded";
   }
@@ -53,7 +53,8 @@ export class OversizedResponses {
     const { status, headers, body, madeOf } = response;
     if (request.method !== "GET" || status !== 200 || madeOf === "stored") return response;
     const mayHavePlainFile = requestedAs === "as-given" && isCodedFile(headers);
-    // A client's own response may differ from the shared one. So it can cause a fill with `identity`, but nothing else.
+    // A client's own response may differ from the shared one. So it is recorded only if it suggests a fill with
+    // `identity`.
     if (request.isOwn && !mayHavePlainFile) return response;
     const id = hash32(request.keyed.key);
     const forget = (): void => void (request.isOwn || this.#sightings.delete(id));

@@ -48,7 +48,7 @@ export function responseFromSibling(ports: SiblingPorts, wanted: EncodingRequest
   // mutant: the-store-as-an-origin
   const sibling = validFor > 0 ? siblingOf(ports, wanted) : undefined;
   if (sibling === undefined) return undefined;
-  // The sibling was fetched without a header that this fill sends.
+  // The stored response is unusable if this fill sends a selecting header that the stored fill lacked.
   const { selecting = [], headers: sent } = wanted.request;
   const names = ports.store.varyOf(wanted.key) ?? [];
   if (selecting.some((name) => sent.has(name) && !names.includes(name))) return undefined;
@@ -60,7 +60,7 @@ export function responseFromSibling(ports: SiblingPorts, wanted: EncodingRequest
   const synthetic = { kind: "response", madeOf: "stored", requestAt: now, responseAt: now, timings: {}, meta } as const;
   if (evaluateConditions(wanted.request.headers, response) === "not-modified") {
     const confirming = notModifiedHeaders(headers);
-    // Support for ranges in one encoding says nothing about another.
+    // Omit `Accept-Ranges`: the stored encoding may support ranges while the requested one does not.
     confirming.delete("accept-ranges");
     return { ...synthetic, status: 304, headers: confirming, body: { kind: "none" } };
   }
@@ -77,7 +77,7 @@ export function responseFromSibling(ports: SiblingPorts, wanted: EncodingRequest
   const plain = ports.decode(once(bytes), from);
   if (plain === undefined) return undefined;
   const identity = decodedHeaders(headers);
-  // Only a body with a length can serve a range request.
+  // Preserve the decoded length, without which the body could not serve a range request.
   const length = identity.has("content-length") ? Number(identity.get("content-length")) : undefined;
   const decoded: Body = { kind: "stream", length, open: () => plain };
   return { ...synthetic, status: 200, ...inEncoding(ports, { headers: identity, body: decoded }, wanted.encoding) };

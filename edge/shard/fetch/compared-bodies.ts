@@ -98,12 +98,12 @@ function verdictOn(
 ): ContentVerdict {
   const { status, headers, body, meta, madeOf } = response;
   if (meta?.differs) return "different";
-  // The next tier has already compared what it stores. For an image, the original was compared.
+  // A cache's shared response needs no second comparison. Nor does a rendition, whose original was compared.
   const isFromCache = madeOf === "stored" || ((meta?.cacheStatus.length ?? 0) > 0 && meta?.personal !== true);
   if (isFromCache || madeOf === "image" || status === 412 || status === 416) return "same";
   const outlines = expects.outlines();
   const fill = outlineOf(response);
-  // An origin that never expected a cache chooses the language without saying so in `Vary`.
+  // Compare languages: an origin that never expected a cache may choose one without saying so in `Vary`.
   const isTranslated = outlines.some((other) => haveOtherLanguages(fill, other));
   const page = { status: wholeStatus(status), headers, bornAt: response.responseAt };
   if (isTranslated && hasPageLifetime(page, policy, url)) return "different";

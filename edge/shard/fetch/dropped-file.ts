@@ -74,7 +74,7 @@ export async function fromDroppedFile(
   const fitting = files.filter((file) => fits(ports, fetch, file));
   const isOwnVariant = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, request.headers) === variant;
   const chosen = fitting.find(isOwnVariant) ?? fitting.find(({ entry }) => isAccepted(fetch, entry)) ?? fitting[0];
-  // Load a variant even if none fits. After a restart, that is how the shard learns what the key varies by.
+  // Load a variant into memory even if none fits, so that a restarted shard learns the key's `Vary`.
   const variant = (chosen ?? files[0])?.variant;
   if (variant === undefined) return undefined;
   const found = store.lookUp({ key, url, policy, request: { headers: headersOfVariant(variant) } });
@@ -152,7 +152,7 @@ function fits({ decode }: FetchPorts, fetch: Fetch, { vary, variant, entry }: He
   const { request, route, visitor, policy } = fetch;
   if (!suits(entry.response, visitor, policy)) return false;
   if (variantKey(vary, request.headers) === variant) return true;
-  // The segments of a large object are stored under its variant.
+  // A large object cannot serve another variant, because its segments are stored under its own.
   if (isManifest(entry) || !(isAccepted(fetch, entry) || (decode && encodingOf(entry)))) return false;
   const allowed = entry.response.headers.get("access-control-allow-origin");
   const isAllowed = !visitor.isCrossOrigin || allowed === "*" || allowed === request.headers.get("origin");
@@ -174,7 +174,7 @@ function isAccepted({ request }: Fetch, { response }: Entry): boolean {
 function headersWithoutEncoding(encoded: HeadersList): HeadersList {
   const headers = decodedHeaders(encoded);
   const tag = headers.get("etag");
-  // The origin's strong tag names the encoded bytes.
+  // Weaken the origin's strong ETag, which identifies the encoded bytes.
   if (plainMeta(encoded) === undefined && tag !== undefined && !isWeak(tag)) headers.set("etag", `W/${tag}`);
   return headers;
 }

@@ -43,7 +43,7 @@ export function noteHead(ports: Ports, shardRequest: ShardRequest, result: Fetch
   const { response, seen } = result;
   if (shareabilityOfResponse(shardRequest, response).kind !== "shareable" || !isSmallByHeader(response)) return;
   if (!isFreshWithoutRoute({ ...response, bornAt: response.responseAt }, shardRequest.policy, shardRequest.url)) return;
-  // Some servers compute the entity tag from the body, which a HEAD lacks.
+  // Ignore a HEAD's ETag: some servers compute it from the body, which a HEAD lacks.
   const outline = { ...outlineOf(response, shardRequest.visitor.parameters), etag: undefined };
   ports.predictor.observe(
     ofHeads(shardRequest),

@@ -43,13 +43,14 @@ export function onceRead(
   if (headers.has(FORM_TOKEN_MARK) || (body.kind === "none" && !isWhole)) return undefined;
   // mutant: troubled-refresh-deletes
   const isRefresh = (): boolean => isWhole && fetch.own === undefined && hasUsablePage(ports, fetch);
-  // A program that dies before its first byte may not even name a type.
+  // Treat a refresh without `Content-Type` as HTML: an application that crashes early may send no type.
   const typed =
     !headers.has("content-type") && isRefresh()
       ? HeadersList.from([...headers, ["content-type", "text/html"]])
       : headers;
   if (!lacksReading({ status: wholeStatus(status), headers: typed, bornAt }, policy, url)) return undefined;
-  // Only the long timeout shows a stall. Another fetch may store the page while the short timeout runs.
+  // A timeout counts as a stalled refresh only if it was the long one. So decide now, before another fetch can store
+  // the page.
   const hasLongTimeout = isRefresh();
   const timeout = millis(hasLongTimeout ? REFRESH_MILLIS : SHARD_LIMITS.contentMillis);
   const mayGather = body.kind === "stream" && (body.length ?? 0) <= READ_BYTES;
@@ -64,7 +65,7 @@ export function onceRead(
       return ORIGIN_FAILURES.pageBroken;
     }
     if (!isShareable(text, fetch)) return { ...response, body, headers: marked(headers, FORM_TOKEN_MARK) };
-    // A range without a token says nothing about the rest of its page.
+    // Only a whole page is marked as read: a form token may lie outside a range.
     return { ...response, body, headers: isWhole ? marked(headers, READ_MARK) : headers };
   });
 }

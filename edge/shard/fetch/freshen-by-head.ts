@@ -31,7 +31,7 @@ export function applyHead(
   const entry = store.inMemory(shardRequest.key, variant);
   if (entry?.kind !== "entry" || purgeState.purges.verdict(entry.target, entry.seen) === "hard") return;
   const bornAt = bornAtOfResponse(headResponse);
-  // A GET has fetched a newer response since this HEAD.
+  // Ignore a HEAD's response that is older than the stored response.
   if (bornAt < entry.response.freshness.bornAt) return;
   const rowKey = { key: shardRequest.key, url: shardRequest.url, vary: names, variant };
   const put = (update: Partial<Entry>): void => store.update(rowKey, { ...entry, ...update });

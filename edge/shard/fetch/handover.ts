@@ -40,7 +40,7 @@ const LONE_QUEUE_TIMEOUT_MILLIS = 200;
 /** How long a crowd's fill waits for a connection: the time for each of its visitors, and the maximum. */
 const VISITOR_QUEUE_TIMEOUT_MILLIS = 400;
 const CROWD_QUEUE_TIMEOUT_MILLIS = 8_000;
-/** For this long after a handover, the next fill of its URL counts one more visitor. */
+/** For this long after a handover, the next fill of its URL competes for a connection as if it had one more visitor. */
 const RECENT_MILLIS = 10_000;
 /** Enough keys for `RECENT_MILLIS` at 200 handovers a second. */
 const RECENT_KEYS = 2_048;
@@ -49,14 +49,14 @@ const RECENT_KEYS = 2_048;
  * origin.
  */
 const HANDOVER_ROUND_TRIPS = 2;
-/** The share of a handover's duration for which a file waits in a queue that does not move. */
+/** While no connection becomes free, a file's fetch waits for this fraction of the time that a handover would take. */
 const STALLED_SHARE = 1 / 6;
 /**
  * A shard with this many flights does not fetch the files that it has handed over. That many flights to a distant
  * shield take about a second.
  */
 export const MAX_FLIGHTS_TO_CATCH_UP = 16;
-/** A shard fetches a burst of the files that it has handed over, and then one in each interval. */
+/** The rate limit for the fills with which a shard later stores the files that it has handed over. */
 const CATCH_UP_RATE: Rate = { burst: 16, intervalMillis: 30_000 };
 
 interface Rate {
@@ -78,8 +78,8 @@ export const offerOf = ({ takesOver, tier }: RequestContext): HandoverOffer | un
 const LARGE_TYPES = /^(?:video\/|audio\/|application\/(?:octet-stream|zip)$)/;
 
 /**
- * How many extra visitors a large file's fill counts, because fetching the file twice costs the origin as much as a
- * crowd.
+ * The extra visitors that a large file's fill counts as when it competes for a connection, because fetching the file
+ * twice costs the origin as much as a crowd.
  */
 export function weightOf(expected: readonly ResponseOutline[]): number {
   const isLarge = ({ length, type = "" }: ResponseOutline): boolean =>

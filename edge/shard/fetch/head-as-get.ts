@@ -38,7 +38,7 @@ export const isSmallEntry = ({ body, segments, part }: Entry): boolean =>
 export function fillsAsGet(ports: ReusePorts, shardRequest: ShardRequest, found: Found): boolean {
   // mutant: head-as-head
   if (shardRequest.request.method !== "HEAD") return false;
-  // Only a transformation shows the length of a rendition, and its result must not be thrown away.
+  // A rendition's length is known only once the image is transformed, so use a GET, whose result is stored.
   if (renditionIn(shardRequest.request.headers, shardRequest.route) !== undefined) return true;
   if (found.kind === "entry") return isSmallEntry(found.entry);
   const present = presentOf(ports);

@@ -81,7 +81,6 @@ export function ofOwnResponse(
   return { kind: "private", visitor, response, isHtml: isHtml(upstream.headers.get("content-type")), blamed, sentAt };
 }
 
-/** The observation for a shared fill whose response was not stored. */
 export function ofUnstoredFill(request: ShardRequest, { response, reason }: UnstoredResult): Observation | undefined {
   if (isErrorOfOrigin(response)) return { kind: "fill-fails", limitEndsAt: limitEndOf(response) };
   const visitor = asFill(request.visitor);
@@ -129,7 +128,8 @@ function privateResponse(
   response: UpstreamResponse,
   beganAt: EpochMillis,
 ): PrivateResponse {
-  // Only a shard can see that a page has lost its token, so the page's requests stay scouts unless the page is popular.
+  // Only a shard would notice that a page's form token is gone, so the page's requests stay scouts unless it is
+  // popular.
   if (reason === "form-token") return { reason, weight: "form", beganAt };
   const isSuccess = response.status < 300 || response.status === 304;
   const weight = isSuccess && isLongPoll(response) ? "held" : isSuccess || unless !== undefined ? "success" : "status";

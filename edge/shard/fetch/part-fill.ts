@@ -145,7 +145,7 @@ function refusesOwnRange(
   { headers }: UpstreamResponse,
 ): boolean {
   if (part.kind === "verbatim") return true;
-  // The fill has omitted `If-Range`, with which the client may get the whole file.
+  // The 416 is not final if the fill omitted the client's `If-Range`, which may bring the whole file.
   if (request.headers.has("if-range")) return false;
   const range = request.headers.get("range") ?? "";
   if (range === part.range) return true;
@@ -256,7 +256,6 @@ async function combine(
 
 const lengthOf = ({ first, last }: ByteRange): number => last - first + 1;
 
-/** The headers of the whole representation, from the headers of a part. */
 function headersOfWhole(part: HeadersList, total: number): HeadersList {
   const headers = HeadersList.from(part);
   headers.delete("content-range");

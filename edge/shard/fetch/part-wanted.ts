@@ -87,7 +87,7 @@ function restToFetch(held: Entry): PartWanted | undefined {
   const end = first + held.body.byteLength;
   const etag = held.response.headers.get("etag");
   const ifRange = etag !== undefined && equalsStrongly(etag, etag) ? etag : undefined;
-  // Without a strong ETag the rest cannot be joined, and the whole file would be fetched afterwards.
+  // Without a strong ETag, the missing bytes could not be joined to the stored part, so do not request them.
   if (ifRange === undefined && total > SEGMENT_BYTES) return undefined;
   if (first === 0) return { kind: "rest", range: `bytes=${end}-`, ifRange, held };
   return end === total ? { kind: "rest", range: `bytes=0-${first - 1}`, ifRange, held } : undefined;

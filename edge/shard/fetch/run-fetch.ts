@@ -38,7 +38,7 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
   const keyed = isOwn && !fetch.visitor.isFill ? { ...fetch, forwardPath: wholeTarget(request) } : fetch;
   const confirm = isOwn ? undefined : fetch.confirm;
   const headers = withoutConditionsAndRange(request.headers);
-  // A fill's conditions are those of the tier below, and not a client's.
+  // Forward only a client's own conditions. Those of a fill come from the tier below.
   if (fetch.own === "whole" && !fetch.visitor.isFill)
     for (const [name, value] of conditionsForOrigin(request.headers)) headers.set(name, value);
   if (fetch.part !== undefined) headers.set("range", fetch.part.range);
@@ -136,7 +136,7 @@ function conclude(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): 
     );
   }
   const isOfRange = mayBeErrorOfRange(fetch, response);
-  // In a client's own fill nobody waits for the error, so it is passed on like any other.
+  // An error that one client's range may have caused is withheld from other requests. Only a shared flight has any.
   const excludesWaiters = isOfRange && fetch.flight.shared;
   const decision = decideStore(
     { method: request.method, url: fetch.url, headers: request.headers, personal: fetch.personal },

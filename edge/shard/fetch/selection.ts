@@ -79,7 +79,7 @@ export function withheldOf(
   { route, request, own, selecting = [] }: FetchQuestion,
   response: UpstreamResponse,
 ): Withheld {
-  // A shield has already sent what its origin needs. Only tiers add members to Cache-Status.
+  // A response with Cache-Status members comes from a shield, which has already sent the headers that its origin needs.
   if (own !== undefined || isOriginError(response.status) || (response.meta?.cacheStatus.length ?? 0) > 0)
     return NOTHING;
   const vary = varyOf(response.headers);
@@ -119,7 +119,7 @@ export function ownByVary(
   response: UpstreamResponse,
 ): "vary-withheld" | "vary" | undefined {
   if (own === "vary") return "vary-withheld";
-  // `decideStore` refuses `Vary: *`, unless it has a better reason.
+  // `Vary: *` is left to `decideStore`, which refuses it and may report a better reason.
   if (varyOf(response.headers).kind === "any" || mayServeOthers(response, visitor)) return undefined;
   if (route.forward === "all") return "vary";
   return own === undefined ? "vary-withheld" : undefined;

@@ -34,7 +34,8 @@ export function freshnessOfPost(
     receivedAt: upstream.responseAt,
   };
   if (!hasExplicitLifetime(response, policy)) return undefined;
-  // With `max-age=0`, a page has only the TTL of `pageSeconds`. Its path does not matter: `/cart` has none at all.
+  // Do not store a page that has only the TTL of `pageSeconds`, as with `max-age=0`. The path is ignored: `/cart` would
+  // get no TTL at all.
   if (hasPageLifetime(response, policy, "")) return undefined;
   const decision = decideStore({ method: "GET", headers: request.headers, personal }, response, policy);
   return decision.kind === "store" ? decision.freshness : undefined;

@@ -17,7 +17,7 @@ import type { ShardRequest } from "../request/shard-request.ts";
 import type { ReusePorts } from "../reuse-check.ts";
 import type { HeldVariant } from "../store/shard-store.ts";
 
-/** Two clients' errors confirm each other within this time. */
+/** An error counts as its URL's response if two clients get one within this time. */
 const CONFIRMED_WITHIN_MILLIS = 60_000;
 /** How many failing cache keys a shard remembers. A forgotten key costs one request. */
 const FAILING_KEYS = 1_024;
@@ -38,7 +38,8 @@ export function wouldReplaceByError(ports: Ports, query: StoreQuery, status: num
 
 /**
  * Whether a stored page could still be served if the origin failed, and has been expired for less than `staleFor`. Only
- * the request's own variant counts, in any encoding: the fragment beside a whole page may rightly be empty.
+ * the request's own variant counts, in any encoding: another variant, such as a fragment of the page, may rightly be
+ * empty.
  */
 export function hasUsablePage(
   ports: Ports,

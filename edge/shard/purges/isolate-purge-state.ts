@@ -20,7 +20,8 @@ import { timeLeft } from "../../tier/lease.ts";
 type RegionDescription = Pick<SyncResponse, "ring" | "versions" | "changes">;
 
 /**
- * A hub that loses its log gets a new id. Old messages may still arrive, so the changes of several ids are retained.
+ * For how many hub ids the lists of changes are retained. A hub that loses its log gets a new id, but its old messages
+ * may still arrive.
  */
 const HUB_LOGS = 4;
 
@@ -42,8 +43,8 @@ export class IsolatePurgeState {
   /** The latest list of unshielded URLs, by hub id. */
   readonly #unshielded = new Map<HubId, RegionChanges>();
   /**
-   * One writer of recent purges for each version of the configuration, because a purged URL has other spellings under
-   * each.
+   * The builders of the list of recent purges that edges get. Each version of the configuration has one, because it
+   * spells purged URLs differently.
    */
   readonly #writers = new WeakMap<Config["routes"], RecentPurgesWriter>();
   readonly #recentScopes: number | undefined;
@@ -134,7 +135,7 @@ export class IsolatePurgeState {
     return this.#hub === undefined ? undefined : this.#changes.get(this.#hub);
   }
 
-  /** Adopts the hub's changes, unless later changes are known. */
+  /** Adopts the hub's list of changes by unsafe methods, unless a later list is known. */
   mergeChanges(changes: RegionChanges): void {
     if (changes.count <= (this.#changes.get(changes.hub)?.count ?? -1)) return;
     setLatest(this.#changes, changes.hub, changes, HUB_LOGS);

@@ -29,7 +29,10 @@ export const LEASE_SHORT_MILLIS = 250;
 export const LEASE_RETRY_MILLIS = 1_000;
 /** After this many leases in a row have expired in transit, a shard continues without a lease. */
 export const EXPIRED_LEASES = 3;
-/** The most hub ids in one request for purges. Clients can invent ids, but a region has only a few real ones. */
+/**
+ * The maximum number of hub ids in one request for purges. Clients can invent ids, but a region has only a few real
+ * ones.
+ */
 const WANTED_HUBS = 64;
 
 /** Under which conditions a request may be served. */
@@ -66,8 +69,8 @@ export class PurgeState {
   /** The purges that the next request to the hub will name in `want`. */
   #wanted: Vector = EMPTY_VECTOR;
   /**
-   * When this shard last confirmed a change before its shields did. An earlier instance may have done so just before
-   * this instance began.
+   * When this shard last confirmed a change by an unsafe method before its shields had it. Initially the instance's
+   * start, because an earlier instance may just have done so.
    */
   #changedAt: EpochMillis;
   readonly #callHub: CallHub;
@@ -94,7 +97,6 @@ export class PurgeState {
     if (versions !== undefined && !this.isolate.knowsVersions) this.isolate.useVersions(versions);
   }
 
-  /** How long the lease still lasts; 0 without one. */
   get leaseLeft(): Millis {
     return this.isolate.leaseLeft(this.#now());
   }
@@ -155,8 +157,8 @@ export class PurgeState {
 
   /**
    * Makes sure that purges up to `vector` are known, and requests a lease if there is none. Costs nothing under a live
-   * lease; waits for the hub at most `syncTimeoutMillis` (then the shell's call rejects). A hub that refused a moment
-   * ago is called in the background, so that requests do not each wait for that hub while a region is lost.
+   * lease; waits for the hub at most `syncTimeoutMillis`. A hub that refused a moment ago is called in the background,
+   * so that requests do not each wait for that hub while a region is lost.
    */
   async consult(vector: Vector, route?: LeaseUse): Promise<LeaseState> {
     const covers = coversAll(this.vector, vector);
@@ -291,7 +293,8 @@ export class PurgeState {
     }
     if (lease === undefined) this.isolate.refusedAt = this.#now();
     else this.isolate.granted(requestedAt, lease, this.#now());
-    // Only a local run waits so long for its hub. The hub was slow then, and the shard is not cut off.
+    // Retry if the lease has expired in transit: the hub is slow, but reachable. Only a local run waits that long for
+    // its hub.
     const hasExpired = lease !== undefined && between(requestedAt, this.#now()) >= lease;
     if (hasExpired && attempt < EXPIRED_LEASES) await this.#sync(undefined, when, attempt + 1);
   }

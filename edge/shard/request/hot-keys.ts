@@ -7,11 +7,13 @@ import { hash32 } from "../../../config/runtime/hash.ts";
 import { addMillis, between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
 
-/** The most keys that are counted in one window. A hot key is among the first keys to be sampled. */
+/**
+ * The maximum number of keys that are counted in one sampling window. A hot key is among the first keys to be sampled.
+ */
 const HOT_KEYS_COUNTED = 256;
-/** A key is spread until it adds at most a sixteenth to each shard's other requests. */
+/** A hot key is spread over more shards until it adds at most a sixteenth to each shard's other requests. */
 const HOT_KEY_PART = 16;
-/** The most replicas of one key: other shards that serve the key too. */
+/** The maximum number of other shards that also serve a hot key. */
 const HOT_KEY_REPLICAS = 63;
 
 export class HotKeys {
@@ -54,7 +56,7 @@ export class HotKeys {
   #spread(): ReadonlyMap<number, number> {
     const replicas = new Map<number, number>();
     for (const [hash, count] of this.#counts) {
-      // Each replica has served as many requests for the key as this shard.
+      // Assume that each other shard that serves the key has had as many requests for it as this one.
       const all = count * ((this.#replicas.get(hash) ?? 0) + 1);
       const part = Math.max(1, (this.#sampled - count) / HOT_KEY_PART);
       const wanted = Math.min(HOT_KEY_REPLICAS, Math.ceil(all / part) - 1);

@@ -28,7 +28,6 @@ export interface MissPlan {
   readonly awaitsOthers: boolean;
 }
 
-/** The plan for a request that no stored response can serve. */
 export function planMiss(shardRequest: ShardRequest, info: MissInfo): MissPlan {
   const { sharing, needs, hasUnlistedHeader } = info;
   if (sharing.kind === "private" || needs === "own-request" || hasUnlistedHeader)

@@ -20,7 +20,7 @@ export const RELOAD_PAUSE_MILLIS = 100;
 /** For how many keys a shard remembers the last reload. The next reload of a forgotten key does not wait. */
 const RELOADED_KEYS = 1_024;
 
-/** The latest round of reloads for a key. */
+/** A key's latest round: the reloads that share one revalidation. */
 interface Round {
   beganAt: EpochMillis;
   /** How many of the round's requests have no response yet. */

@@ -90,7 +90,6 @@ export function flightKeyOf(
   return [key, method, insistenceOf(headers, policy), selecting].join("\n");
 }
 
-/** Turns a range request into a request for the whole object. */
 export function withoutRange(request: TierRequest): TierRequest {
   const headers = HeadersList.from(request.headers);
   for (const name of ["range", "if-range"]) headers.delete(name);

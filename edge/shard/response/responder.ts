@@ -72,7 +72,6 @@ export class Responder {
     return this.#release(shardRequest, entry, { outcome: { ...forwarded(why, response), ...detail }, body, result });
   }
 
-  /** Builds the response from a fill that a purge has overtaken. */
   overtaken(shardRequest: ShardRequest, result: StoredResult, why: ForwardReason): TierResponse {
     const { entry, buffer, response } = result;
     const body = buffer === undefined ? bodyOf(entry) : bodyFrom(buffer, response);
@@ -117,7 +116,6 @@ export class Responder {
     return { status: 204, headers: new HeadersList(), body: NO_BODY, meta: { ...meta, referred: reason, handover } };
   }
 
-  /** Builds the response for a failure of this shard or of the next tier. */
   failed(arrival: ShardArrival, failure: UpstreamFailure): TierResponse {
     return releaseFailure(arrival.request, failure, this.releasing(arrival, { kind: "failed", detail: failure.code }));
   }
@@ -152,7 +150,7 @@ export class Responder {
     }
     const unread: Body = { kind: "stream", length: entry.segments.total, open: () => sourceOf(NO_BODY) };
     const released = releaseEntry(request, stamped, unread, { ...releasing, chosen });
-    // HEAD, conditions and ranges beyond the end need no segments.
+    // A response without a body needs no segments, as for a HEAD, a 304 or a 416.
     if (released.body.kind === "none") return released;
     const { status, headers } = entry.response;
     const meta = { ...released.meta, head: this.#large.metaOf(shardRequest, entry, ttl) };

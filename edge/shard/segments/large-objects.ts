@@ -23,7 +23,7 @@ import { UnsteadyObjects } from "./unsteady-objects.ts";
 import { type ObjectRequest, type SegmentPorts, wantedOf, withIndex } from "./wanted-segment.ts";
 
 export interface LargePorts extends OwnerPorts {
-  /** The next tier itself. A key's earlier owner is skipped, because it has no whole bodies. */
+  /** Fetches from the next tier without first trying the key's earlier owner, which has no whole bodies. */
   readonly above: SegmentPorts["upstream"];
 }
 
@@ -60,7 +60,7 @@ export class LargeObjects {
     const wanted = wantedOf(object, { ...segmentsOfManifest(manifest), index: 0 });
     const above = response.meta?.head;
     if (above?.arrivingUpTo !== undefined) this.#bodies.markAbove(wanted, above.arrivingUpTo);
-    // The next tier has the segments, and their owners will fetch them from there. This body has not been opened.
+    // If the next tier sent a manifest, the segments' owners fetch from that tier, and there is no body to read.
     if (above !== undefined || response.body.kind !== "stream") return;
     if (isUnranged) this.#bodies.markUnranged(wanted);
     const source = received(response.body, object.route.origin, this.#ports, "segmentReadBytes");
@@ -84,7 +84,6 @@ export class LargeObjects {
     return request.context.tier === "shield" && (lengthOf(body) ?? 0) > WHOLE_BYTES && entry.part === undefined;
   }
 
-  /** Serves a request for a segment. */
   async serve(shardRequest: ShardRequest, { headSeen, ...segment }: SegmentRequest): Promise<SegmentResult> {
     const wanted = wantedOf(shardRequest, segment);
     const result = await (segment.fromWhole === undefined ? this.#owner : this.#bodies).serve(wanted);

@@ -118,7 +118,7 @@ export class SegmentOwner {
     const response = await this.#fetchUpstream(wanted, vector);
     if (response.kind === "failure" || response.body.kind !== "stream" || !isUsable(wanted, response)) {
       const refusal = refusalOf(response);
-      // The next request then starts with the current version.
+      // Invalidate a file that the origin has replaced, so that the next request gets the current version.
       const replaced = { etag: segment.etag, total: segment.total };
       if (refusal.kind === "replaced") await this.#ports.invalidate({ ...changeTo(url), replaced });
       finished();
@@ -136,7 +136,6 @@ export class SegmentOwner {
     return { kind: "coming", entry, buffer, response: { ...response, body: { ...response.body, length } } };
   }
 
-  /** Fetches the response that should contain the segment. */
   async #fetchUpstream(wanted: WantedSegment, vector: Vector): Promise<UpstreamResult> {
     const { request, segment } = wanted;
     const arriving = await this.#fetchFromManifestShard(wanted, vector, "arriving");
@@ -144,7 +143,7 @@ export class SegmentOwner {
     const { first, last } = rangeOf(segment, segment.index);
     const headers = HeadersList.from(request.headers);
     headers.set("range", `bytes=${first}-${last}`);
-    // With this condition, the origin would send all of a replaced file's new version, which nobody reads.
+    // With `If-Range`, the origin would send all of a replaced file's new version, which nobody reads.
     headers.delete("if-range");
     const { selecting = [] } = segment;
     // A download that has begun must not wait behind slow pages.
@@ -163,7 +162,7 @@ export class SegmentOwner {
     fromWhole: SegmentRequest["fromWhole"],
   ): Promise<UpstreamResponse | undefined> {
     const { request } = wanted;
-    // Shards of earlier releases know only `onlyStored`.
+    // `onlyStored` is for shards of earlier releases, which do not know `fromWhole`.
     const segment = { ...wanted.segment, fromWhole, onlyStored: true } as const;
     const context = { ...request.context, vector, segment, askedAs: "owner" } as const;
     const response = await this.#ports.fetchFromManifestShard({ ...request, keyed: wanted, context });

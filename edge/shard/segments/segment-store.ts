@@ -16,7 +16,6 @@ export class SegmentStore {
     this.#ports = ports;
   }
 
-  /** The result for a stored segment; undefined if the segment is not stored. */
   hit(wanted: WantedSegment): SegmentResult | undefined {
     const entry = this.#ports.store.lookUpSegment(this.#lookupOf(wanted));
     const outcome = { kind: "hit", ttl: millis(Number.POSITIVE_INFINITY) } as const;

@@ -30,16 +30,20 @@ import { mayBeStored, type SegmentPorts, type WantedSegment, withIndex } from ".
 /** For this many large objects, a shard remembers by hash how their segments arrive. */
 const REMEMBERED_OBJECTS = 1_024;
 /**
- * The most segments that a whole body skips to reach a requested segment. A segment further away is fetched as a range.
+ * How many segments a download in progress may pass to reach a requested one. A segment further ahead is fetched as a
+ * range.
  */
 const SKIPPED_SEGMENTS = 8;
 /**
- * How long a whole body waits for a reader if the origin ignores ranges: a new download would start at the first byte.
+ * How long a download waits for a reader if the origin ignores ranges: a new download would start at the first byte.
  */
 export const UNRANGED_LINGERS_MILLIS = 60_000;
 /** The shorter wait for a reader while more than `LINGERING_BODIES` bodies are open. */
 const CROWDED_LINGERS_MILLIS = 2_000;
-/** The most whole bodies that may wait for long in one shard. Each occupies a connection to an origin. */
+/**
+ * How many downloads may be open in one shard before their wait for a reader is shortened. Each occupies an origin
+ * connection.
+ */
 const LINGERING_BODIES = 64;
 
 /** A body being received, and the bytes of the object that it covers. */
@@ -54,7 +58,7 @@ interface StampedBody {
   readonly stamp: Stamp;
 }
 
-/** A body that streams through the next tier, up to the segment `last`. */
+/** A download in progress at the next tier, which extends to the segment `last`. */
 interface BodyAbove {
   readonly last: number;
   readonly until: EpochMillis;
@@ -98,7 +102,7 @@ export class StreamingBodies {
     setLatest(this.#unranged, hash32(setId), true, REMEMBERED_OBJECTS);
   }
 
-  /** Records that a body of this object streams through the next tier, up to the segment `last`. */
+  /** Records that the next tier is downloading this object, up to the segment `last`. */
   markAbove({ setId }: WantedSegment, last: number): void {
     const until = addMillis(this.#ports.now(), millis(SHARD_LIMITS.bodyLingersMillis));
     setLatest(this.#above, hash32(setId), { last, until }, REMEMBERED_OBJECTS);
@@ -210,7 +214,7 @@ const failed = (failure: UpstreamFailure): NoSegment => ({ kind: "failed", failu
 interface StreamingPorts {
   readonly after: After;
   readonly hold: Hold;
-  /** How long to wait for the next request. */
+  /** How long the download stays open while no segment is requested. */
   readonly lingerFor: () => Millis;
   /** Stores a complete segment that nobody has requested. */
   readonly store: (index: number, bytes: Uint8Array) => void;
@@ -229,7 +233,6 @@ export class StreamingBody {
   /** Segments that have been requested, and the one being received. */
   readonly #buffers = new Map<number, BodyBuffer>();
   readonly #requested = new Set<number>();
-  /** The last segment of this body. */
   readonly last: number;
   /** The segment that is being received, or will be next. */
   #position: number;

@@ -39,7 +39,6 @@ export interface WantedSegment extends CacheKey {
   readonly route: Route;
   readonly visitor: VisitorInfo;
   readonly segment: SegmentRequest;
-  /** The segment's key. */
   readonly id: string;
   /** The key that all segments of this version share. */
   readonly setId: string;

@@ -61,8 +61,8 @@ import { flightKeyOf } from "../request/shard-request.ts";
 /** If a body of unknown length has not ended after this long, it is assumed to be long enough to compress. */
 const COMPRESS_PEEK_MILLIS = 50;
 /**
- * The most plain bodies in one shard that requests in other encodings may join. Beyond this limit, requests fetch from
- * the origin separately.
+ * The maximum number of uncompressed bodies in one shard that requests in other encodings may join. Beyond this limit,
+ * requests fetch from the origin separately.
  */
 const PLAIN_BODIES = 256;
 
@@ -174,7 +174,6 @@ export class Negotiation {
     };
   }
 
-  /** Fetches from the origin for this request alone. */
   async #alone(wanted: EncodingRequest): Promise<UpstreamResult> {
     const result = await this.#fetch(wanted);
     return result.kind === "plain" ? this.#inEncoding(wanted, result) : result;
@@ -259,8 +258,8 @@ export class Negotiation {
       await new Promise<void>((resolve) => this.#ports.after(millis(0), resolve));
       return responseFromSibling(this.#ports, wanted) ?? this.#alone(wanted);
     }
-    // After a purge, the stamp below leads to a repetition. Another repetition here would be that request's third
-    // fetch.
+    // Start again after a POST, but not after a purge. The response's stamp then causes a repetition anyway, which
+    // would be the third fetch.
     if (known.invalidated || !this.#inFlight.has(known)) {
       return responseFromSibling(this.#ports, wanted) ?? this.#share(wanted, learned);
     }
@@ -315,7 +314,7 @@ export class Negotiation {
     if (response.status === 304) {
       return confirm === undefined ? response : { ...response, headers: confirmedHeaders(response.headers, confirm) };
     }
-    // The fill will be repeated with the headers that the response varies by.
+    // Do not encode the response: its fill will be repeated with the headers that it varies by.
     if (isWithheld(wanted, response)) return response;
     // An unstored response would be compressed again for each client, and might contain secrets (BREACH).
     if (!willBeStored(wanted, response)) return response;

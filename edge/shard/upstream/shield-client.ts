@@ -31,12 +31,14 @@ import { mayBePrivate, type ProbeOptions, wasTooSlow } from "../../upstream/only
 import { OriginQueue, urgencyToShield } from "../fetch/handover.ts";
 import { withBudget } from "../request/shard-request.ts";
 
-/** The most regions that one fill tries. They include the shard's own region, if that region may contact the origin. */
+/**
+ * The maximum number of regions that one fill tries. They include the shard's own region, if that region may contact
+ * the origin.
+ */
 const SHIELD_ATTEMPTS = 3;
 
 export interface ShieldPorts {
   readonly config: Config;
-  /** The region of the shard that sends the requests. */
   readonly region: RegionId;
   readonly shard: number;
   /** The shard's outgoing connections. Absent if they are unlimited. */
@@ -71,7 +73,10 @@ export class ShieldClient {
     this.#queue = new OriginQueue(ports.region, ports.now);
   }
 
-  /** See `Upstream`. Throws for a route or origin that is not configured, which no admitted request has. */
+  /**
+   * Fetches from a shield or the origin. Throws for a route or origin that is not configured, which no admitted request
+   * has.
+   */
   async fetch(request: UpstreamRequest): Promise<UpstreamResult> {
     const { config, region, now } = this.#ports;
     const route = routeOfRequest(config, request.context);
