@@ -1,5 +1,5 @@
-// A crowd consists of an isolate's requests that have the same question (likeness.ts). This file has the types and
-// helpers that a crowd's leaders and followers both use.
+// A crowd consists of an isolate's requests that are equal enough to share a response (likeness.ts). This file has the
+// types and helpers that a crowd's leaders and followers both use.
 
 import type { After } from "../../config/runtime/time/timers.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
@@ -45,7 +45,10 @@ export interface Member extends Waiting {
 export type CrowdEvent = SharedResponse | "copied" | { readonly names: readonly string[] };
 
 export interface Crowd {
-  /** The hash of the crowd's key, which consists of region, cache key, question and variant. */
+  /**
+   * The hash of the crowd's key: region, cache key, variant, and all else that its requests have in common
+   * (`questionOf`).
+   */
   readonly hash: number;
   readonly waitingList: WaitingList<Member, CrowdEvent>;
   /** The names of the headers by which the crowd's requests are known to select the same variant. */

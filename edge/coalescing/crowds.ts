@@ -1,6 +1,6 @@
-// Coalescing at the edge: requests of one isolate that have the same question (likeness.ts) share one request to the
-// region. A request that waits here takes a fraction of the memory that it would take at the shard, and adds no load
-// there. A request joins its crowd, and gets its next step as a `Joined`. No request ever runs another request's code.
+// Coalescing at the edge: equal requests of one isolate (likeness.ts) share one request to the region. A request that
+// waits here takes a fraction of the memory that it would take at the shard, and adds no load there. A request joins
+// its crowd, and gets its next step as a `Joined`. No request ever runs another request's code.
 
 import { LIMITS } from "../../config/limits.ts";
 import { hash32 } from "../../config/runtime/hash.ts";
@@ -52,7 +52,6 @@ export type Joined =
 const LOOK: Joined = { kind: "look" };
 const ALONE: Joined = { kind: "lead", leader: undefined, hasWaited: false };
 
-/** The crowds of one isolate. */
 export class Crowds {
   readonly #memory: CrowdMemory;
   readonly #flights: FlightMemory;
@@ -81,7 +80,10 @@ export class Crowds {
     return { request, question, hasCopies, number, arrivedAt, deadline, bytes, names, hasLooked: false };
   }
 
-  /** Takes a leader's slot in the member's crowd. If none is free, waits for a slot or for a leader's event. */
+  /**
+   * Makes the member a leader of its crowd. If the crowd has enough leaders, waits for a vacancy or for a leader's
+   * event.
+   */
   join(member: Member, ports: CrowdPorts): Joined | Promise<Joined> {
     const crowd = this.#crowdOf(member);
     const slot = crowd.waitingList.enter();

@@ -49,8 +49,8 @@ export const LEADERS_OF_OWN = 256;
  */
 export const UNREFUSED_FOLLOWERS = 16;
 /**
- * How long a leader keeps its slot after its client has disconnected. The platform terminates that leader after 30 s,
- * so a successor must be waiting for the response by then.
+ * How long a request remains its crowd's leader after its client has disconnected. The platform terminates that leader
+ * after 30 s, so a successor must be waiting for the response by then.
  */
 export const LEADS_WITHOUT_CLIENT_MILLIS = 20_000;
 /** The longest list of header names, in characters, that an edge remembers as selecting the variants of one URL. */
@@ -63,7 +63,7 @@ const SHARED_BODY_BYTES = 2 * MiB;
  */
 const STORED_BODY_MILLIS = 400;
 export const ARRIVING_BODY_MILLIS = 50;
-/** How long a leader keeps its slot if it streams a body from the shard that is too slow or too long to share. */
+/** How long a request still counts as a leader while it streams a body that is too slow or too long to share. */
 export const STREAM_KEEPS_SLOT_MILLIS = 1_000;
 /**
  * For how many objects an isolate remembers, by hash, the number of leaders that they need and the headers that they
@@ -142,7 +142,7 @@ export class Leader {
     const { response, share } = reply;
     const { body, meta } = response;
     if (share === undefined || meta === undefined || body.kind !== "stream") return reply;
-    // A body that is still arriving at the shard gets one try. After that, only a stored body is worth the wait.
+    // After one body could not be read whole in time, wait only for a body that the shard has stored.
     if (crowd.isStreaming ? !isStored(response) : crowd.waitingList.followers === 0) return reply;
     const max = body.length ?? SHARED_BODY_BYTES;
     const size = { byteLength: max };
@@ -179,7 +179,7 @@ export class Leader {
     return isFromLoad(reply) && this.#crowd.waitingList.followers > 0 && !this.#client?.aborted;
   }
 
-  /** Frees the leader's slot. `finish` calls this by itself. */
+  /** Ends the leader's role, so that a follower can lead. `finish` calls this by itself. */
   end(): void {
     this.#stopTimer();
     this.#client?.removeEventListener("abort", this.#onLeft);
@@ -207,8 +207,8 @@ export class Leader {
   };
 
   /**
-   * Updates the crowd's hints from the reply, and wakes the followers that the reply concerns. The leader keeps its
-   * slot meanwhile.
+   * Updates the crowd's hints from the reply, and wakes the followers that the reply concerns. No follower replaces the
+   * leader meanwhile.
    */
   async #share(reply: RegionsReply): Promise<void> {
     if (this.signal.aborted) return;
@@ -217,7 +217,8 @@ export class Leader {
     const { after } = this.#ports;
     if (reply.kind === "refused") {
       if (reply.code === REGION_FAILURES.late.code) crowd.lateLeaders += 1;
-      // If the regions are lost or too far, each follower finds that out without waiting for the followers before it.
+      // While the failure is an overload that may end, keep one leader. Otherwise let followers try the regions side by
+      // side.
       const mayEnd = isFromLoad(reply) && crowd.lateLeaders <= EDGE_LIMITS.leaderAttempts;
       waitingList.width = mayEnd ? 1 : LEADERS_OF_OWN;
       return;
@@ -279,7 +280,8 @@ export class Leader {
       if (hasTraits) crowd.waitingList.width = Math.max(crowd.waitingList.width, EDGE_LIMITS.leadersOfHits);
       return;
     }
-    // The data centre's store may serve requests for which the memory has no copy.
+    // If the data centre's store served the reply, allow several leaders: the memory may have no copy for the
+    // followers.
     crowd.waitingList.width = reply.response.meta?.answered.by === "edge" ? EDGE_LIMITS.leadersOfHits : width;
     if (width === usual) widths.delete(crowd.hash);
     else setLatest(widths, crowd.hash, width, CROWD_HINTS);

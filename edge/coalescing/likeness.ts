@@ -50,7 +50,7 @@ export function questionOf(request: CopyRequest): string | undefined {
   const { admitted, method, headers, upload, sharing, replaced } = request.serving;
   const { route, config, requiredPurges } = admitted;
   if (method !== "GET" || sharing?.referable !== true) return undefined;
-  // The boundary of a response with several ranges contains the request's id.
+  // Requests for several ranges are not coalesced either, because the multipart boundary contains the request's id.
   if (upload !== undefined || replaced !== undefined || headers.get("range")?.includes(",")) return undefined;
   if (loopOf(headers.get("cdn-loop")) > 0) return undefined;
   // All other information about a visitor must be equal. `mayTake` checks cookies and other traits.
@@ -82,7 +82,7 @@ export const releasableUntil = ({
 }: Pick<SharedResponse, "response">): EpochMillis =>
   epochMillis(meta.validFor === undefined ? responseAt + SHARD_LIMITS.sentValidMillis : requestAt + meta.validFor);
 
-/** Whether a request with the same question as the leader's may take the shared response now, or why not. */
+/** Whether a request that equals its crowd's leader may take the shared response now, or why not. */
 export function mayTake(
   shared: SharedResponse,
   request: CopyRequest,

@@ -12,7 +12,9 @@ import type { CancelSignal } from "../../origin/ports.ts";
 import type { Hold } from "../body/flight-memory.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
-/** A leader that has not renewed its slot for this long has missed two renewals, and counts as terminated. */
+/**
+ * A leader's right to fetch lapses after this time. The leader has then missed two renewals, and counts as terminated.
+ */
 export const SLOT_LAPSES_MILLIS = 3_000;
 /** How many followers are woken before the isolate does other work. Serving that many takes about 50 ms. */
 export const CALLED_TOGETHER = 256;
@@ -28,8 +30,8 @@ export interface Slot {
 }
 
 /**
- * Why a follower stops waiting: it gets a slot ("lead") or a `ListEvent` from a leader ("event"), or its client has
- * disconnected or its deadline has passed ("gone").
+ * Why a follower stops waiting: it becomes a leader ("lead"), it gets a `ListEvent` from a leader ("event"), or its
+ * client has disconnected or its deadline has passed ("gone").
  */
 export type Call<ListEvent> =
   | { readonly kind: "lead"; readonly slot: Slot }
@@ -68,7 +70,7 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
     return this.#followers.size;
   }
 
-  /** Takes a slot, if one is free. */
+  /** Admits a request as a leader; undefined if there are enough leaders. */
   enter(): Slot | undefined {
     if (this.#slots.size >= this.width) this.#dropLapsed();
     if (this.#slots.size >= this.width) return undefined;
@@ -82,13 +84,13 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
     slot.lapsesAt = addMillis(this.#now(), millis(SLOT_LAPSES_MILLIS));
   }
 
-  /** Frees a slot, and assigns all free slots to the followers that have waited longest. */
+  /** Removes a leader, and replaces it by the follower that has waited longest. */
   leave(slot: Slot): void {
     this.#slots.delete(slot);
     this.advance();
   }
 
-  /** Assigns the free slots to the followers that have waited longest. */
+  /** Makes the longest-waiting followers leaders, as far as `width` allows. */
   advance(): void {
     for (const follower of this.#followers.keys()) {
       const slot = this.enter();
@@ -113,7 +115,7 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
       const pause = Math.min(EDGE_LIMITS.slotRenewedMillis + 5 * this.followers, EDGE_LIMITS.lineCheckedMillis);
       stopTimer = after(millis(Math.max(0, Math.min(pause, follower.deadline - this.#now()))), () => {
         if (!this.#followers.has(follower)) return;
-        // The follower takes a slot itself, because the followers before it may have vanished as well.
+        // The follower tries to become a leader itself, because those before it may have been terminated too.
         const isLate = this.#now() >= follower.deadline;
         const slot = isLate ? undefined : this.enter();
         if (isLate) giveUp();
@@ -148,7 +150,10 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
     }
   }
 
-  /** Removes the requests that have vanished: followers past their deadline, and leaders whose slots have lapsed. */
+  /**
+   * Removes the requests that the platform has terminated: followers past their deadline, and leaders that stopped
+   * renewing.
+   */
   sweep(): void {
     const now = this.#now();
     for (const follower of this.#followers.keys()) if (now >= follower.deadline) this.#call(follower, { kind: "gone" });
@@ -167,7 +172,8 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
     this.#followers.delete(follower);
     this.#hold(-follower.bytes);
     resolve(call);
-    // Only "gone" counts: a follower that is woken by an event may return, and a new leader is about to join the fill.
+    // Notify the leaders only if the last follower is "gone". A follower that an event has woken may return, and a new
+    // leader still wants the fill.
     if (call.kind === "gone" && this.followers === 0) for (const slot of this.#slots) slot.onUnwanted?.();
   }
 }
