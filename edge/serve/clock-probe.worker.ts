@@ -8,9 +8,9 @@ import type { ProbedClock } from "../../config/rpc/probes.ts";
 import { NATIVE_TIMERS } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 
-/** The number of samples. One slow call must not decide the result. */
+/** How often the clock is measured, so that one slow call does not decide the result. */
 const SAMPLES = 3;
-/** Steps of each computation: 30 to 90 ms on an idle processor. */
+/** The steps of the computation that delays the timers: 30 to 90 ms on an idle processor. */
 const STEPS = 30_000_000;
 
 /**

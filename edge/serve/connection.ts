@@ -17,7 +17,10 @@ import { directRequestOf } from "./direct.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
 import type { EdgePorts } from "./edge-ports.ts";
 
-/** How often a waiting handshake polls for its verdict: requests of a Worker cannot notify each other. */
+/**
+ * How often a waiting WebSocket handshake checks whether it may be sent. It polls, because a Worker's requests cannot
+ * notify each other.
+ */
 const HANDSHAKE_POLL_MILLIS = 50;
 
 const NO_CONNECTION = refused(502, "no-connection", "The origin did not accept the connection.", "connection_refused");
@@ -51,7 +54,10 @@ export async function connect(
   return response;
 }
 
-/** Polls for the handshake's verdict. Returns "wait" if the handshake may not wait any longer. */
+/**
+ * Polls until it is decided whether a WebSocket handshake is sent. Returns "wait" if the handshake may not wait any
+ * longer.
+ */
 async function awaitVerdict(
   handshake: Handshake,
   { handshakes, now }: EdgeIsolate,

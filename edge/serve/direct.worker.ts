@@ -42,10 +42,11 @@ export function clientFor(
 ): WorkerOriginClient {
   if (origin === undefined) throw new Error(`origin ${name} is not configured`);
   const known = clients.get(name);
-  // The platform may terminate an invocation at any point. That invocation never returns its slot or settles its probe.
+  // Replace the client regularly: a request that the platform terminates never frees its limiter slot, or ends its
+  // breaker probe.
   if (known?.origin === origin && now() - known.madeAt < DIRECT_CLIENT_MILLIS) return known.client;
-  // The limiter's shares refuse no request below `DIRECT_REQUESTS`. Beyond that, a reserve remains for other pages and
-  // clients.
+  // One page or client may use only `largestShare` of the limit, so scale the limit up until that share is
+  // `DIRECT_REQUESTS`.
   const maxConcurrent = Math.ceil(DIRECT_REQUESTS / ORIGIN_LIMITS.largestShare);
   const bounded = { ...origin, maxConcurrent, maxQueued: 0 };
   const client: WorkerOriginClient = new OriginClient(name, bounded, {
@@ -54,7 +55,7 @@ export function clientFor(
     // Without a queue, an upload may begin at once: no other request waits for the upload's client.
     gather: (body) => ({ body: Promise.resolve(body), cancel: () => void body.cancel().catch(() => undefined) }),
     count: (metric) => noteTransition(counters, name, metric),
-    // A body needs a timer for each piece, so each exchange has timers that share ticks
+    // A body needs a timeout for each chunk, so each exchange uses cheap, coarse timers
     // (config/runtime/time/timers.ts).
     send: (request) => originSender(env, name, origin, bodyTimers(millis(DIRECT_TICK_MILLIS)))(request),
   });

@@ -73,7 +73,7 @@ export class EdgeIsolate {
     const cache = this.copiesUnder(config);
     for (const region of regionsOf(config)) {
       for (const url of change.urls) cache.changed(region, url);
-      // Only a new lease says which copies a group has lost.
+      // End the long lease, because only a new lease shows which copies a change of a cache group has invalidated.
       if (change.groups.length > 0) cache.leases.of(region).endLong();
     }
     // mutant: shared-lease-outlives-a-write
@@ -116,7 +116,7 @@ export class EdgeIsolate {
     const renewed = ports.renewLease(this.regions.rings.ownerOf(config, region, key), message).then((response) => {
       if (response === undefined) return;
       if (!this.version.heard(requestedAt, response.version, ports)) this.version.renewSoon(ports);
-      // A lease for copies under a version that this edge should no longer use is void.
+      // Ignore the lease if the shard names another version of the configuration for this edge.
       if (response.lease !== undefined && response.version === undefined)
         leases.take(leaseKey, response.lease, requestedAt, {
           store: ports.store(admitted),

@@ -53,7 +53,7 @@ export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPo
   renewLease(to: ShardId, request: EdgeLeaseRequest): Promise<EdgeLeaseResponse | undefined>;
   /** Sends a request straight to the route's origin, and counts it in a region. */
   fetchFromOrigin(request: UpstreamRequest, admitted: Admitted, countedIn: RegionId): Promise<UpstreamResult>;
-  /** Renews or returns a slot that the shard `to` has lent. A report may be lost. */
+  /** Renews or returns a slot at the origin's limiter that the shard `to` has lent. A report may be lost. */
   reportSlot(to: ShardId, report: SlotReport): Promise<void>;
   /** Reports a finding to a shard, such as that a URL is cacheable. A report may be lost. */
   reportSharing(to: ShardId, report: SharingReport): Promise<void>;

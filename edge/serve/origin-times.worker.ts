@@ -17,7 +17,10 @@ import { shieldRegions } from "../../config/schema/shields.ts";
 import { WorkerPorts } from "./ports.worker.ts";
 import { type ProbeTarget, timeFrom } from "./probe.worker.ts";
 
-/** No region's turn begins after this time. The last turn then ends before the command line's timeout of a minute. */
+/**
+ * After this time no further region begins to time an origin, so the run ends within the command line's timeout of a
+ * minute.
+ */
 const ORIGIN_TIMES_MILLIS = 40_000;
 /** The maximum number of origins that one run times. */
 const TIMED_ORIGINS = 4;
@@ -29,7 +32,7 @@ export async function timeOrigins(env: Environment, controlHost: string): Promis
   const config = ports.config();
   const { routes, bindings } = deployedAs(env, controlHost);
   const sites = siteRoutes(routes, controlHost).map(hostPattern);
-  // An origin that is a Worker runs wherever it is called.
+  // An origin that is a Worker is not timed, because it runs wherever it is called.
   const isWorker = (name: string): boolean =>
     trialInfo(env)?.boundOrigins.includes(name) ?? bindings[originBinding(name)] === "worker";
   const origins = shieldedOrigins(config).filter(({ name }) => !isWorker(name));

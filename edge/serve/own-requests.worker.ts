@@ -13,11 +13,10 @@ import { matchOfRegions } from "./regions-deployment.worker.ts";
 export const isOwnRequest = ({ headers }: Request): boolean =>
   headers.has(DEPLOYMENT_HEADER) || headers.has(OWN_FETCH_HEADER);
 
-/** Responds to a request that claims to be Meridian's own (`isOwnRequest`). */
 export async function serveOwnRequest(request: Request, env: Environment): Promise<Response> {
   if (!request.headers.has(OWN_FETCH_HEADER)) {
     const isSame = env.VERSION?.id === request.headers.get(DEPLOYMENT_HEADER);
-    // Only a client that knows the version's id causes calls to the regions.
+    // The regions are queried only for a caller that knows this deployment's id.
     const match: DeploymentMatch = env.VERSION === undefined ? "unknown" : isSame ? await matchOfRegions(env) : "other";
     // The response is an error that must not be stored, so that no cache in front of Meridian serves it as the page.
     return refuse(409, "deployment-check", "This request only checks which deployment responds.", [

@@ -19,7 +19,7 @@ export function forPlainRange(serving: AdmittedRequest, reply: RegionsReply): Ad
   if (method !== "GET" || !headers.has("range") || !headers.has("accept-encoding")) return undefined;
   if (reply.kind !== "response" || plainMeta(reply.response.headers)?.encoding === undefined) return undefined;
   const plain = { status: reply.response.status, headers: decodedHeaders(reply.response.headers) };
-  // Any length shows whether the range applies.
+  // The length of 1 is a dummy: whether the range applies does not depend on the length.
   if (selectRange(headers.get("range"), headers.get("if-range"), plain, 1).kind === "whole") return undefined;
   discard(reply.response.body);
   return { ...serving, headers: headers.only((name) => name !== "accept-encoding") };

@@ -16,7 +16,7 @@ import { wholeStatus } from "../sharing/outline.ts";
 import { type ResponseMeta, timeSpent } from "../tier/wire.ts";
 
 export interface ResponseContext {
-  /** Absent if neither a region nor an origin has produced the response. */
+  /** The tiers' metadata. Absent if neither a region nor an origin has produced the response. */
   readonly meta?: ResponseMeta | undefined;
   readonly region: RegionId | undefined;
   readonly requestId: string;

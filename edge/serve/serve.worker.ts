@@ -93,7 +93,7 @@ function cfInfo(request: Request, headers: HeadersList): CfInfo {
  */
 function restoreAcceptEncoding(request: Request, headers: HeadersList): void {
   const cf = request.cf as IncomingRequestCfProperties | undefined;
-  // Another Worker has made this request.
+  // Without this platform information, the request comes from another Worker, and its header stays as it is.
   if (cf === undefined || (cf.colo ?? cf.clientAcceptEncoding) === undefined) return;
   const value = clientAcceptEncoding(headers.get("accept-encoding"), cf.clientAcceptEncoding);
   if (value === undefined) headers.delete("accept-encoding");

@@ -14,7 +14,10 @@ import type { Finding } from "../tier/wire.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
 import type { EdgePorts } from "./edge-ports.ts";
 
-/** Time for the rest of the body to reach the shield, which passes on only a complete body. */
+/**
+ * The delay before warm hints are sent, so that the shield has the complete body: it serves no other to a warming
+ * fetch.
+ */
 const DELAY_MILLIS = 500;
 /** The finding that every warm hint carries. The receiving shard learns everything else from the shield's response. */
 const FINDING: Finding = { kind: "cacheable", outline: { status: 200, allowsOrigins: false, vary: [] } };

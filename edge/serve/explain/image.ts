@@ -18,7 +18,7 @@ type Known = "made" | ImageReason | undefined;
 const inspectionsIn = (reports: Reports = new Map()): Inspection[] =>
   [...reports.values()].filter((report) => typeof report === "object");
 
-/** What the shards' reports on a rendition show. */
+/** Whether the shards have stored a rendition, or a reason why there is none. */
 export function knownOfRendition(reports: Reports | undefined): Known {
   const inspections = inspectionsIn(reports);
   const noted = inspections.find(({ whyOriginal }) => whyOriginal !== undefined)?.whyOriginal;
@@ -26,7 +26,10 @@ export function knownOfRendition(reports: Reports | undefined): Known {
   return noted ?? (isMade ? "made" : undefined);
 }
 
-/** What the shards' reports on the original show. A purged or expired file may have been replaced by a smaller one. */
+/**
+ * "too-large" if a shard has a fresh original that is too large to resize. A purged or expired one may have been
+ * replaced.
+ */
 export function knownOfOriginal(reports: Reports): Known {
   const fresh = inspectionsIn(reports).filter(({ lookup }) => lookup === "fresh");
   return fresh.some(({ stored }) => (stored[0]?.bytes ?? 0) > EDGE_LIMITS.entryBytes) ? "too-large" : undefined;
