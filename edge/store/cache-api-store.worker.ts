@@ -28,8 +28,8 @@ export const STORE_TRANSIT_BYTES = 8 * MiB;
 /** How much of `STORE_TRANSIT_BYTES` a call takes besides its record. This limits concurrent calls to about 500. */
 const STORE_CALL_BYTES = 16 * KiB;
 /**
- * The most calls to the Cache API for one response. The platform allows a request 1,000 calls, and the request's
- * self-check needs a few of them.
+ * The maximum number of calls to the Cache API for one response. The platform allows a request 1,000 calls, and the
+ * request's self-check needs a few of them.
  */
 export const STORE_CALLS = 980;
 
@@ -157,7 +157,7 @@ class CacheApiStore implements DataCentreStore {
 
   async delete(name: string): Promise<void> {
     if (this.#isolate.health.isFailing || !this.#takeCall()) return;
-    // The platform limits the rate of deletions. A refusal says nothing about reads and writes.
+    // A failed deletion does not count against the store's health, because the platform limits the rate of deletions.
     await this.#write(async (cache) => cache.delete(this.#urlOf(await this.#sealOf(name))));
   }
 

@@ -21,14 +21,14 @@ import { type Valued, Worth } from "./worth.ts";
  * the entry's key and purge target, the tags and the variant.
  */
 export const ENTRY_HEAD_BYTES = 256 * KiB;
-/** The most variants of one cache key. Beyond this limit, the oldest variant is deleted. */
+/** The maximum number of variants of one cache key. Beyond this limit, the oldest variant is deleted. */
 export const MAX_VARIANTS = 32;
 
 /** The index and the totals of one shard's entries. */
 interface ShardEntries {
   readonly name: string;
   readonly buckets: Map<string, KeyVariants>;
-  /** The buckets of each URL: one for each cache key that contains the URL. */
+  /** For each URL, the variants of every cache key that contains the URL. */
   readonly bucketsByUrl: Map<string, KeyVariants[]>;
   entries: number;
   bodyBytes: number;
@@ -171,8 +171,8 @@ export class EntryStore<Of extends Entry = Entry> {
   deleteUrl(shard: string, url: string): void {
     const byUrl = this.#shards.get(shard)?.bucketsByUrl;
     const buckets = byUrl?.get(url) ?? [];
-    // Deleted first, because each dropped bucket would otherwise filter the list. Clients can make the list long with
-    // the spellings of one URL.
+    // Delete the URL's list first, or it would be filtered again for each of its keys. Clients can make the list long
+    // with the spellings of one URL.
     byUrl?.delete(url);
     for (const bucket of buckets) this.#dropBucket(bucket);
   }

@@ -18,7 +18,6 @@ export interface EvictionCounts {
   refused: number;
 }
 
-/** Counts that begin at zero. */
 export const noEvictions = (): EvictionCounts => ({ fresh: 0, expired: 0, purged: 0, refused: 0 });
 
 /** Counts an entry that was dropped to make room. `verdict`: whether a purge has invalidated the entry. */

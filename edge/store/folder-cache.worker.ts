@@ -45,7 +45,7 @@ export class FolderCache implements RecordCache {
     const file = this.#files.get(url);
     if (file === undefined || file.expiresAt <= this.#now()) return undefined;
     const { ok, body, headers } = await this.#folder.fetch(file.address);
-    // The index is ahead of the folder during a write, and after a failed write.
+    // A listed file may be missing, during its write or after a failed write.
     if (ok) return new Response(body, { headers: { [SIZE_HEADER]: headers.get("content-length") ?? "" } });
     await body?.cancel();
     return undefined;

@@ -21,7 +21,7 @@ let master: { readonly secret: string; readonly key: CryptoKey } | undefined;
 
 /** The address and the encryption key that are derived from a record's name. */
 export interface Seal {
-  /** 43 characters for the path of a URL. */
+  /** The record's secret address: 43 characters that fit into a URL's path. */
   readonly address: string;
   readonly key: Uint8Array;
 }
@@ -39,7 +39,7 @@ export async function sealOf(secret: string, names: readonly string[]): Promise<
 const cipherKey = ({ key }: Seal): Promise<CryptoKey> =>
   crypto.subtle.importKey("raw", key, "AES-GCM", false, ["encrypt", "decrypt"]);
 
-/** The most bytes that a sealed record takes. */
+/** An upper bound for a record's size after encryption, in bytes. */
 export const sealedSize = ({ head, body }: StoreRecord): number =>
   LENGTH_BYTES + 3 * head.length + body.byteLength + TAG_BYTES + NONCE_BYTES;
 

@@ -38,7 +38,6 @@ const NAMES = { edge: "meridian-edge", shard: "meridian-shard", shield: "meridia
   Tier,
   string
 >;
-/** Builds the metadata of a response from this tier. */
 export function metaOf(
   tier: Tier,
   releasing: ReleaseMeta,

@@ -15,7 +15,7 @@ export class StoreHealth {
   #failures = 0;
   #pausedAt = 0;
 
-  /** Whether a pause is in effect, or the read after the pause has not succeeded yet. */
+  /** Whether the isolate has paused its use of the store, and no trial read has succeeded since. */
   get isFailing(): boolean {
     return this.#failures >= STORE_FAILURES;
   }

@@ -8,11 +8,11 @@
 import { hash32 } from "../../config/runtime/hash.ts";
 import { SHARD_LIMITS } from "../limits.ts";
 
-/** The most uses that count towards an item's worth. More would retain once-popular items for too long. */
+/** The maximum number of uses that count towards an item's worth. More would retain once-popular items for too long. */
 const COUNTED_USES = 15;
 /**
- * How many items are compared for each eviction. A sample of 16 closes a tenth less of the gap to the best possible hit
- * ratio.
+ * How many items are compared for each eviction. With only 16, the gain towards the best possible hit ratio is a tenth
+ * smaller.
  */
 const SAMPLED_ITEMS = 32;
 /** How many frequencies are remembered for items that are not stored. Each takes one byte. */
