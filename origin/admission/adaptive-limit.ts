@@ -12,26 +12,30 @@ import { FEW, OwnTime } from "./own-time.ts";
 import { RecentResponses, type ResponseSample } from "./recent-responses.ts";
 
 /**
- * A response is late if it takes `times` the origin's own time, and at least `millis` more than the own time. One late
- * response shows nothing.
+ * A response is late if it takes `times` the origin's latency without a queue, and at least `millis` more than that. It
+ * takes `responses` late ones to show an overload.
  */
 const LATE = { times: 1.5, millis: 300, responses: 2 } as const;
 /** No adaptive limit begins while even the late responses take less than this. */
 const HARMLESS_MILLIS = 2_000;
 /**
- * The time at the origin that an adaptive limit aims at for each request: `times` the own time, but at least `millis`.
- * Until an experiment has helped, the minimum is `unprovenMillis`.
+ * How long each request should spend at the origin under an adaptive limit: `times` the latency without a queue, but at
+ * least `millis`. Until fewer requests have proved to help, the minimum is `unprovenMillis`.
  */
 const STAY = { times: 2, millis: 300, unprovenMillis: 5_000 } as const;
-/** A response counts for at most this many times its own duration, so fast files make no room for slow pages. */
+/**
+ * When the limit is computed, a response counts for at most this many times its duration, so fast files make no room
+ * for slow pages.
+ */
 const GROWTH = 4;
 /**
- * An origin that sends no response for this long is behind. An adaptive limit also outlasts the limiter's queue by this
- * time.
+ * An origin that sends no response for this long counts as overloaded. An adaptive limit also outlasts the limiter's
+ * queue by this time.
  */
 export const SILENCE_MILLIS = 5_000;
 /**
- * Silence shows nothing unless more requests than this are pending, because a quiet site may just have some slow pages.
+ * A silent origin counts as overloaded only if more requests than this are pending: a quiet site may just have slow
+ * pages.
  */
 const SLOW_PAGES = 5;
 /** A script's or an app's call that has waited this long may be a long poll. */
@@ -42,15 +46,16 @@ const POLL_MILLIS = 10_000;
  */
 const EXPERIMENT_EVERY_MILLIS = { open: 10_000, helps: 30_000, useless: 300_000 } as const;
 /**
- * How long the limiter's queue must have lasted for an experiment, and for all other shards to be taking part in it.
+ * How long requests must have queued before an experiment with fewer requests begins, and before all other shards are
+ * assumed to take part.
  */
 const QUEUED_MILLIS = { forExperiment: 3_000, forAll: 10_000 } as const;
 /** An experiment allows a quarter as many concurrent requests as were pending before it, and at most this many. */
 const EXPERIMENT_MAX = 4;
 
 /**
- * A request that waits for its response headers. `release` frees its place if the request turns out not to be waiting
- * for one of the origin's workers.
+ * A request that waits for its response headers. `release` exempts it from the adaptive limit if the request turns out
+ * not to be waiting for one of the origin's workers.
  */
 interface Sent {
   readonly at: EpochMillis;
@@ -99,7 +104,7 @@ export class AdaptiveLimit {
    */
   update(now: EpochMillis, { waiting, running }: { readonly waiting: number; readonly running: number }): number {
     this.#queuedSince = waiting > 0 ? (this.#queuedSince ?? now) : undefined;
-    // An adaptive limit lasts while the limiter has a queue, or else the whole queue would be sent at once.
+    // An adaptive limit lasts while the limiter has a queue, since otherwise the whole queue would be sent at once.
     if ((waiting > 0 && this.isBehind(now)) || this.#isSilent(now)) this.#behindUntil = now + SILENCE_MILLIS;
     if (this.#verdict === "helps" && !this.isBehind(now)) this.#verdict = "open";
     this.#advanceExperiment(now, running);
@@ -108,10 +113,10 @@ export class AdaptiveLimit {
     return Math.max(probe, this.#experiment?.run.max ?? this.#byResponses(now));
   }
 
-  /** Records that a request is sent. */
   begin(request: Sent): EndWait {
     const among = this.#pending.add(request).size;
-    // A shard under its adaptive limit may have few requests, while the other shards fill the origin's queue.
+    // During an overload no response shows the latency without a queue: other shards may fill the origin's queue, even
+    // if this one sends little.
     const shownAbove = this.isBehind(request.at)
       ? Number.POSITIVE_INFINITY
       : this.#own.shownAbove(among, this.#responses.slowest);
@@ -145,7 +150,8 @@ export class AdaptiveLimit {
     const responses = this.#responses;
     responses.add(sample);
     this.#own.add(sample, { shownAbove, slowest: responses.slowest });
-    // An adaptive limit that only silence has caused ends with a timely response.
+    // End the adaptive limit once responses are timely and nothing queues, unless an experiment has shown that the
+    // limit helps.
     const isCalm = responses.slowest <= this.#lateAbove && this.#queuedSince === undefined;
     if (isCalm && this.#verdict !== "helps") this.#behindUntil = 0;
     if (took <= this.#lateAbove || responses.slowerThan(this.#lateAbove) < LATE.responses) return;
@@ -214,7 +220,8 @@ export class AdaptiveLimit {
    */
   #newExperiment(queuedFor: number, running: number, now: EpochMillis): Running | undefined {
     const isJoint = queuedFor >= QUEUED_MILLIS.forAll;
-    // Slots that downloads hold, and an adaptive limit that is still growing, explain a queue without an overload.
+    // A queue shows no overload if downloads hold most of the limiter's slots, or if the adaptive limit is still
+    // growing.
     const { size } = this.#pending;
     const isBusy = size > Math.max(EXPERIMENT_MAX, running / 2) && this.#byResponses(now) > size + FEW;
     const isLate = this.isBehind(now) && (this.#verdict === "helps" || this.#responses.slowest > this.#lateAbove);

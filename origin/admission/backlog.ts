@@ -8,7 +8,10 @@ import type { EpochMillis } from "../../config/runtime/units.ts";
 const LATENCY_SAMPLES = 12;
 /** An origin has a queue if its pages take this many times as long as when they are requested one at a time. */
 const BUSY_SLOWDOWN = 1.5;
-/** How long an origin's longest queue is remembered. Sparing an origin empties its queue, but does not add capacity. */
+/**
+ * How long an origin's longest queue is remembered. The queue vanishes when fewer requests are sent, but the origin is
+ * no faster.
+ */
 const BACKLOG_MILLIS = 20_000;
 
 /** The latest latencies of some pages, in milliseconds. */

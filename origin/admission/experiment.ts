@@ -16,7 +16,7 @@ const TIMED_MILLIS = 2_000;
  */
 const LINGER_MILLIS = 500;
 
-/** One experiment. `Sent` identifies a request at the origin. */
+/** One test of whether fewer requests make an origin faster. `Sent` identifies a request at the origin. */
 export class Experiment<Sent> {
   /** The maximum number of concurrent requests during the experiment. */
   readonly max: number;

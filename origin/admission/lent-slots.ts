@@ -10,7 +10,7 @@ import type { LentSlot, OriginPorts, ReportedHead } from "../ports.ts";
 /** A lent slot lapses after this time without a renewal. One renewal may be lost, and the next may be late. */
 export const LENT_SLOT_LAPSES_MILLIS = 2.5 * ORIGIN_LIMITS.lentSlotRenewedMillis;
 
-/** Edge -> the lending shard, `POST /slot`. */
+/** An edge's message that renews or returns a lent limiter slot (`POST /slot` at the lending shard). */
 export interface SlotReport {
   readonly v: 1;
   readonly id: string;

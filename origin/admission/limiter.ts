@@ -91,7 +91,7 @@ export class Limiter {
   readonly #waiting = new Map<number, Waiting>();
   readonly #turnsHeld = new ShareCounts();
   readonly #waitingByShare = new ShareCounts();
-  /** Consecutive slots that were decided by rank. */
+  /** How many slots in a row were assigned by rank instead of by waiting time. */
   #byRank = 0;
   #latestDeadline = epochMillis(0);
   /** No waiter times out before this time, because the queue has moved. */
@@ -101,27 +101,25 @@ export class Limiter {
     this.#limits = limits;
   }
 
-  /** Number of requests that hold a slot. */
   get running(): number {
     return this.#running.size;
   }
 
-  /** Number of requests that wait for a slot. */
   get waiting(): number {
     return this.#waiting.size;
   }
 
-  /** Number of slots that a share holds. */
+  /** How many slots are held by the requests of a share, such as one client's. */
   held(share: Share): number {
     return this.#turnsHeld.of(share);
   }
 
-  /** Number of slots with a share that `matches`. */
+  /** How many running requests belong to a share that `matches`. */
   heldWhere(matches: (share: Share) => boolean): number {
     return [...this.#running.values()].filter((shares) => shares.some(matches)).length;
   }
 
-  /** Number of waiters with a share. */
+  /** How many waiting requests belong to a share. */
   queued(share: Share): number {
     return this.#waitingByShare.of(share);
   }
@@ -241,7 +239,6 @@ export class Limiter {
     return effects;
   }
 
-  /** Removes a waiter from the queue. */
   #forget(id: number): void {
     this.#waitingByShare.add(this.#waiting.get(id)?.shares ?? [], -1);
     this.#waiting.delete(id);

@@ -8,23 +8,23 @@ import type { ResponseSample } from "./recent-responses.ts";
 
 /** A request that is one of at most this many concurrent requests has not queued at the origin. */
 export const FEW = 2;
-/** A load is usual up to this many times its mean. */
+/** The number of concurrent requests counts as usual up to this many times its mean. */
 const USUAL_SPREAD = 2;
-/** At the usual load, a response shows the own time if it takes this many times as long as all earlier ones. */
+/** At the usual load, a response this many times as slow as all earlier ones shows a slower origin, and not a queue. */
 const JUMP = 1.3;
 /** The mean load decays by half in this time. So does an own time that no recent response has reached. */
 const HALF_LIFE_MILLIS = 15_000;
 
 export class OwnTime {
-  /** The own time; 0 before the first response. */
+  /** The origin's latency without a queue; 0 before the first response. */
   millis = 0;
   /** The mean number of requests that the origin works on. */
   #load = 0;
   #learnedAt = 0;
 
   /**
-   * The latency above which a request shows the own time, if it is sent as one of `among` concurrent requests.
-   * `slowest` is the longest latency of the recent responses.
+   * The latency above which a request counts as a measurement of `millis`, if it is sent as one of `among` concurrent
+   * requests. `slowest` is the longest latency of the recent responses.
    */
   shownAbove(among: number, slowest: number): number {
     if (among <= FEW) return 0;
