@@ -14,8 +14,8 @@
 import { addMillis, between, type EpochMillis, epochMillis, type Millis, millis } from "../config/runtime/units.ts";
 
 /**
- * How many parts of a site a run of failures must cover to count against the whole origin, and the pause that ends a
- * run.
+ * How many parts of a site consecutive failures must cover to open the breaker, and the pause after which they are
+ * counted anew.
  */
 const BREAKER_PARTS = 3;
 export const BREAKER_RUN_MILLIS = 60_000;
@@ -117,7 +117,6 @@ export class Breaker {
     this.#limits = limits;
   }
 
-  /** The breaker's state, for status pages: `closed`, `open` or `half-open`. */
   get state(): BreakerState["kind"] {
     return this.#state.kind;
   }

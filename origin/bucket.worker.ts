@@ -28,7 +28,8 @@ async function serveFrom(bucket: R2Bucket, url: string, init: RequestInit): Prom
   if (init.method !== "GET") return new Response(null, { status: 405, headers: { allow: "GET, HEAD" } });
   const ifRange = requestHeaders.get("if-range");
   if (requestHeaders.has("range") && ifRange !== null) {
-    // Without a match, the whole object is sent (RFC 9110 section 13.1.5). R2 compares tags without their quotes.
+    // If `If-Range` does not match, the whole object is sent (RFC 9110 section 13.1.5). R2 compares tags without their
+    // quotes.
     const onlyIf = { etagMatches: ifRange.replaceAll('"', "") };
     const part = await bucket.get(key, { range: requestHeaders, onlyIf }).catch(() => null);
     if (part !== null && hasBody(part)) return responseOf(part);

@@ -32,7 +32,7 @@ const LABELS: Readonly<Record<OriginError, FailureLabel | undefined>> = {
   "not-configured": "rejected",
   "hook-failed": "rejected",
   "hook-timeout": "rejected",
-  // The edge sends the request, and counts its outcome.
+  // Not a failure: the edge takes the request over, and counts its outcome.
   "no-free-connection": undefined,
   // The client disconnected, so the origin is not at fault.
   cancelled: undefined,

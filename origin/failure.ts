@@ -53,8 +53,8 @@ const TABLE = {
   connection_limit_reached: { status: 503, elsewhere: "all" },
   "queue-full": { status: 503, proxyError: "connection_limit_reached", elsewhere: "all" },
   /**
-   * The request had a slot, but the platform's connections were taken (admission/connections.ts). The edge sends the
-   * request instead.
+   * The limiter admitted the request, but the platform's connections were taken (admission/connections.ts). The edge
+   * sends the request instead.
    */
   "no-free-connection": { status: 503, proxyError: "connection_limit_reached", elsewhere: "none" },
   /** The beginning of the upload was too slow or incomplete: the origin was not contacted. */
@@ -90,7 +90,6 @@ export interface OriginFailure {
   readonly bucketRegion?: string | undefined;
 }
 
-/** The failure for `error`, with all its properties. */
 export const originFailure = (error: OriginError, retryAfterSeconds?: Seconds): OriginFailure => ({
   kind: "failure",
   error,

@@ -1,5 +1,5 @@
-// The shell that sends requests to an origin, with the platform's `fetch` or a binding: the `send` port of origin.ts.
-// It converts values to a request and back, adds the secret header, and maps errors to the core's failures. It never
+// Sends requests to an origin, with the platform's `fetch` or a binding: the `send` port of origin.ts. It converts
+// values to a request and back, adds the secret header, and maps errors to the failures in failure.ts. It never
 // retries, follows redirects or decodes bodies, and interprets only a bucket's statuses. An origin client with a queue
 // belongs to one Durable Object instance: its waiting requests wake each other, which the runtime does not allow
 // between requests of a stateless Worker.
@@ -86,7 +86,8 @@ export function originSender(
       : resolveOrigin(withKnownHost(environment, origin, clientHost), path, "global-fetch");
     if (given === undefined || target.kind === "refused") return undefined;
     if (!hasSecrets && origin.secretHeader !== undefined) delete given[origin.secretHeader.name];
-    // The local runtime ignores the override, and would send the request and its secret to the server named by `host`.
+    // The local runtime ignores `resolveOverride`, and would send the request and its secret to the server named by
+    // `host`.
     if (target.resolveOverride !== undefined && ownRegion(environment) !== undefined) return undefined;
     const { url } = target;
     const sendContent = ({ method, body, signal }: Content): Promise<Response> => {
@@ -125,14 +126,15 @@ export function originSender(
         : undefined;
     const { method, bytes } = request.content ?? { method: request.method, bytes: null };
     const content = { method, body: upload?.body ?? (bytes as BodyInit | null), signal: controller.signal };
-    // A `Request` would resolve /bucket/../other before the bucket's rules could refuse it.
+    // Skip the team's hook for a path with dot segments: its `Request` would resolve /bucket/../other before the
+    // bucket's rules could refuse it.
     const hook = !hasSecrets || (origin.s3 && hasDotSegment(s3Path(path))) ? undefined : aroundOrigin();
     const hooked =
       hook && hookedExchange(hook, { request, headers, content, prepared }, { name, environment, after, prepare });
     const send = hooked?.send ?? (() => prepared.send(content));
     const takesWhole = request.takesWhole === true;
     const reply = exchange(send, { origin, controller, after, takesWhole, isBound: binding !== undefined });
-    // The hook may have left a body half read.
+    // Abort the exchange once the response has ended, because the team's hook may have left another body half read.
     if (hooked && !upload)
       void reply.then((got) => (got.kind === "reply" && !got.socket ? got.ended.then(cancel) : undefined));
     return { reply, cancel, waitsForHook: hooked?.waitsForHook, upload: () => upload?.state() ?? { kind: "none" } };
@@ -153,9 +155,7 @@ export async function sendOnward(request: Request, target: Target): Promise<Resp
   return new Response(response.body, { status: response.status, headers: marked, encodeBody: "manual" });
 }
 
-/**
- * Whether a version of the configuration has changed an origin's address in the local run, which alone has bindings.
- */
+/** Whether an applied version has changed an origin's address, so that the local run's binding leads to the old one. */
 const hasMoved = (environment: Environment, name: string, { url }: Origin): boolean =>
   environment.MERIDIAN_CONFIG !== undefined && configOf(environment).origins[name]?.url !== url;
 
@@ -189,11 +189,9 @@ const notSent = (error: OriginError): Sending<WebSocket> => ({
 /** The details of an exchange with an origin that are needed to build its reply. */
 interface Exchange {
   readonly origin: Origin;
-  /** Aborts the exchange. */
   readonly controller: AbortController;
   readonly after: After;
   readonly takesWhole: boolean;
-  /** Whether the origin is reached through a binding. */
   readonly isBound: boolean;
 }
 
@@ -243,7 +241,7 @@ function headersFor(
 /** Adds `NEUTRAL_HEADERS` to a copy, because a team's hook may send the same headers with another method. */
 function withNeutralHeaders(given: PlainHeaders): PlainHeaders {
   const headers = { ...given };
-  // The runtime replaces an empty header too.
+  // Replace empty values too, because the runtime would replace them with `no-cache`.
   for (const [name, value] of NEUTRAL_HEADERS) headers[name] ||= value;
   return headers;
 }

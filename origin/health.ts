@@ -7,7 +7,10 @@ import type { BreakerLimits, BreakerResult, Readiness } from "./breaker.ts";
 import { HostBreakers } from "./host-breakers.ts";
 import { type Host, HostTable } from "./host-table.ts";
 
-/** This many failing hosts cannot be just one site, with and without `www`. */
+/**
+ * Once this many hosts fail their health checks, the origin counts as failing for all. Two could be one site, with and
+ * without `www`.
+ */
 const SEVERAL_HOSTS = 3;
 
 /**

@@ -75,6 +75,6 @@ export function hookedExchange(
     });
   }
 
-  // An origin that got less than half of the time is not to blame for a timeout.
+  // A timeout counts against the hook if the hook used more than half of the time before it contacted the origin.
   return { send: runHook, waitsForHook: () => pending === 0 || sentAt - startedAt > now() - sentAt };
 }

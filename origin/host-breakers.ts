@@ -13,13 +13,14 @@ const OUTAGE = {
   /** Hosts that are not known to work are refused once this many hosts have failed. */
   failedHosts: 64,
   /**
-   * If fewer clients than this have requested the failed hosts, only those clients are refused, because a scanner may
-   * have invented the names.
+   * If fewer clients than this have had failures, only those clients are refused, because a scanner may have invented
+   * the failing host names.
    */
   clients: 4,
 } as const;
 /**
- * A host probes for all hosts only once in this many pauses. A host that always fails could otherwise take every probe.
+ * In an outage, one host may supply the common breaker's probe only once in this many `openFor` periods. A host that
+ * always fails could otherwise take every probe.
  */
 const PAUSES_BETWEEN_PROBES = 3;
 

@@ -36,7 +36,10 @@ import { sendInTime } from "./send-in-time.ts";
  * health check, if the site has other origins.
  */
 export const ALIVE_MILLIS = 10_000;
-/** The most retries that can accumulate: enough for a pool of stale connections, too few to add load. */
+/**
+ * The maximum number of retries that the retry budget can save up: enough for a pool of stale connections, too few to
+ * add load.
+ */
 export const ORIGIN_RETRIES_IN_STORE = 10;
 /**
  * How many slow responses of one origin client may continue without a slot, each on its own connection. Common servers
@@ -191,7 +194,10 @@ export class OriginClient<Body, Socket = never> {
     }
   }
 
-  /** Measures an edge's request like an attempt. A shard's own connections are too few to overload an origin. */
+  /**
+   * Times the request that an edge sends with a lent slot. The adaptive limit needs these too, because a shard's own
+   * connections are too few to overload an origin.
+   */
   async #measureLent(lent: LentSlot, turn: Turn): Promise<void> {
     turn.sent();
     const header = await lent.header;
@@ -276,7 +282,8 @@ export class OriginClient<Body, Socket = never> {
   #evidenceOf(error: OriginError, requestAt: number): Evidence | undefined {
     if (error !== "http_response_timeout") return FAILURES[error].breaker;
     if (this.#servedAt > requestAt) return undefined;
-    // Without a queue, as at an edge, polls may be all that is sent, and no other request waits for them.
+    // Without a queue, as at an edge, all requests may be long polls, and none waits for them. So timeouts must span
+    // several sections.
     return this.#origin.maxQueued === 0 ? "section" : FAILURES[error].breaker;
   }
 
@@ -311,7 +318,6 @@ function holdsSlotAfterHeader<Body, Socket>(request: OriginRequest<Body>, outcom
   return outcome.status !== 101 && !isEventStream(contentTypeOf(outcome.headers));
 }
 
-/** The value of `Content-Type` in a list of headers. */
 export function contentTypeOf(headers: Iterable<readonly [string, string]>): string | undefined {
   for (const [name, value] of headers) if (name.toLowerCase() === "content-type") return value;
   return undefined;

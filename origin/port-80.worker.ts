@@ -30,7 +30,8 @@ export async function fetchFromPort80(
   const requestAt = now();
   const ports = { now, after, send: originSender(environment, name, origin, after, "without-secrets") };
   const { headerTimeoutSeconds: usual } = origin;
-  // Any other request may have been carried out, so its client must get the response.
+  // Only GET and HEAD get the short timeout. Any other request may have been carried out, so its client needs the
+  // response.
   const allowed = ["GET", "HEAD"].includes(request.method) ? Math.min(usual, PORT_80_READ_SECONDS) : usual;
   const { reply, cancel } = await sendInTime(request, { ports, allowed: toMillis(seconds(allowed)) });
   if (reply.kind === "error") return originFailure(reply.error);

@@ -1,4 +1,4 @@
-// The origin client's values and ports, with `Body` for the shell's type of upload and `Socket` for an upgraded
+// The origin client's values and ports, with `Body` for the runtime's type of upload and `Socket` for an upgraded
 // connection. Headers are end-to-end: the caller has removed hop-by-hop headers (RFC 9110 section 7.6.1) and added
 // those that the origin should get.
 
@@ -145,7 +145,7 @@ export interface OriginBody {
   cancel(): void;
 }
 
-/** The result of the shell's `send`. Expected failures are values: the promise never rejects. */
+/** The result of `OriginPorts.send`. Expected failures are values: the promise never rejects. */
 export type OriginReply<Socket> =
   | {
       readonly kind: "reply";

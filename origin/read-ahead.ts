@@ -19,7 +19,8 @@ export interface ReadAhead {
   readonly stoppedBy: "end" | "size" | "time" | "failure";
   readonly bytes: Uint8Array;
   /**
-   * The reads that a reader of the whole body must get before any new one: `bytes`, then a read that added no bytes.
+   * The reads to replay before the body is read further: `bytes`, and then the read that ended, failed or is still
+   * pending.
    */
   readonly taken: Read[];
 }

@@ -8,7 +8,7 @@ import { LIMITS } from "../config/limits.ts";
 import { memoized } from "../config/runtime/memoized.ts";
 import type { Origin } from "../config/schema/schema.ts";
 
-/** How the shell reaches the origin: a binding ignores the URL's host, the global `fetch` resolves it. */
+/** How a request reaches the origin: a binding ignores the URL's host, the global `fetch` resolves it. */
 export type Reach = "binding" | "global-fetch";
 
 export interface Target {
@@ -47,8 +47,8 @@ export const hostOf = memoized((url) => new URL(url).host);
 
 /**
  * The URL for `path` (which begins with `/` and may have a query). `clientHost` is the client's `Host`. Refused:
- * another host, an invalid path, and `host: "client"` if the shell cannot support it, because resolving a client's name
- * would let the client choose the origin.
+ * another host, an invalid path, and `host: "client"` without a binding, because resolving a client's name would let
+ * the client choose the origin.
  */
 export function resolveOrigin(origin: Origin, path: string, reach: Reach, clientHost?: string): Target | RefusedOrigin {
   const refuse = (reason: RefusedOrigin["reason"]): RefusedOrigin => ({ kind: "refused", reason });
@@ -63,7 +63,7 @@ export function resolveOrigin(origin: Origin, path: string, reach: Reach, client
   const url = `${base.protocol}//${wanted}${path}`;
   if (reach === "binding" || wanted.toLowerCase() === own) return { kind: "target", url };
 
-  // The override changes the resolved name, not the port: a fixed host without a port keeps the origin's own.
+  // `resolveOverride` changes the resolved name, not the port: a fixed host without a port keeps the origin's own.
   const withPort =
     /:[0-9]+$/.test(wanted) || base.port === "" ? url : `${base.protocol}//${wanted}:${base.port}${path}`;
   return { kind: "target", url: withPort, resolveOverride: base.hostname };

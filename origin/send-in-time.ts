@@ -11,7 +11,8 @@ import { ORIGIN_LIMITS } from "./limits.ts";
 import type { OriginBody, OriginPorts, OriginReply, OriginRequest, UploadState } from "./ports.ts";
 
 /**
- * A cancelled fetch is aborted at this age. The platform ends an edge's request 30 seconds after its client has gone.
+ * A cancelled fetch still waits for its response headers, but only up to this age. The platform ends an edge's request
+ * 30 seconds after its client has gone.
  */
 const CANCELLED_FETCH_MILLIS = 25_000;
 /** At each multiple of this age, a cancelled fetch is aborted if it seems to be a long poll. */
