@@ -39,7 +39,6 @@ export function findProduct(text: string, versions: Versions): Product | undefin
   return id <= PRODUCT_COUNT ? product(id, versions) : undefined;
 }
 
-/** All products, in their order. */
 export const allProducts = (versions: Versions): Product[] =>
   Array.from({ length: PRODUCT_COUNT }, (_, index) => product(index + 1, versions));
 

@@ -36,7 +36,7 @@ if (values.until !== undefined) {
     try {
       process.kill(pid, 0);
     } catch {
-      // No such process.
+      // The process that `--until` names has ended.
       end();
     }
   }, 1000);

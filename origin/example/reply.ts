@@ -18,7 +18,6 @@ export const typed = (status: number, type: string, body: string | Uint8Array, h
   body,
 });
 
-/** A page. */
 export const html = (body: string, headers: ReplyHeaders, status = 200): Reply =>
   typed(status, "text/html; charset=utf-8", body, headers);
 
@@ -32,7 +31,6 @@ export type RequestHeaders = Readonly<Record<string, string | string[] | undefin
 const text = (value: string | string[] | undefined): string | undefined =>
   Array.isArray(value) ? value.join(", ") : value;
 
-/** The value of a reply's header. */
 const headerOf = (reply: Reply, name: string): string | undefined =>
   reply.headers.find((header) => header[0].toLowerCase() === name)?.[1];
 

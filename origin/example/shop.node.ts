@@ -48,8 +48,7 @@ export class Shop {
   }
 
   /**
-   * Fails for the requested share of any n requests in a row. The failures are evenly spread, and the same in every
-   * run.
+   * Fails for the fraction of requests that `?rate=` names. The failures are evenly spread, and the same in every run.
    */
   #maybe(visit: ShopVisit): Reply {
     const rate = Math.min(1, Math.max(0, Number(visit.url.searchParams.get("rate") ?? 0.5)));
