@@ -52,6 +52,7 @@ const LATER_PROBES = { pause: millis(15_000), timeout: millis(5_000) } as const;
 
 const LATE: Reached = { kind: "late" };
 
+/** Calls a node; never rejects. */
 export async function reach(node: () => Node, call: NodeRequest): Promise<Reached> {
   const { path, init, signal, after } = call;
   if (signal?.aborted || call.budgetMillis <= 0) return LATE;
@@ -140,6 +141,7 @@ export async function isAlive(
       return response.ok;
     });
   } catch (cause) {
+    // An overloaded node is alive. After any other failure, the node counts as lost.
     return isOverloaded(cause);
   }
 }
