@@ -48,7 +48,10 @@ export function withCookieBypass(route: Route, misses: readonly RoutedMiss[], ev
   return changeSteps(route, listing) === undefined ? { ...route, unknownCookies: "origin" } : listing;
 }
 
-/** The advice to set `bypassCookies` on a route, given its `misses`; undefined if no cookie needs it. */
+/**
+ * The advice to let cookies that change a route's pages bypass the cache, given its `misses`; undefined if no cookie
+ * needs it.
+ */
 export function changingCookiesAdvice(
   route: Route,
   misses: readonly RoutedMiss[],
