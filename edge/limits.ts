@@ -99,7 +99,8 @@ export const EDGE_LIMITS = {
 
   // --- what is requested most
   /**
-   * The maximum number of names, such as URLs or tags, in each of an isolate's top lists. Each takes about 300 bytes.
+   * The maximum number of names, such as URLs or tags, that an isolate counts in a top list between two reports. Each
+   * takes about 300 bytes. The lists of paths have their own limits.
    */
   topNames: 64,
 
