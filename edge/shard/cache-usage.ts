@@ -52,7 +52,10 @@ export class ShardUsage {
     this.#isSampled = index < SAMPLED_SHARDS;
   }
 
-  /** Adds the shard's evictions and disk writes to `counters`, and sets its usage gauges if it was active recently. */
+  /**
+   * Adds the shard's evictions and disk writes to `counters`, and sets its usage gauges if it was active recently or
+   * its usage has changed.
+   */
   report(counters: Counters, store: EntryStore, now: EpochMillis): void {
     const labels = { shard: this.#shard };
     const { isRequested, disk } = this;

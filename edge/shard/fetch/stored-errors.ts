@@ -17,7 +17,10 @@ import type { ShardRequest } from "../request/shard-request.ts";
 import type { ReusePorts } from "../reuse-check.ts";
 import type { HeldVariant } from "../store/shard-store.ts";
 
-/** An error counts as its URL's response if two clients get one within this time. */
+/**
+ * With `forward: "all"`, one client's headers may cause an error. So it counts as its URL's response only if two
+ * clients get one within this time.
+ */
 const CONFIRMED_WITHIN_MILLIS = 60_000;
 /** How many failing cache keys a shard remembers. A forgotten key costs one request. */
 const FAILING_KEYS = 1_024;

@@ -60,7 +60,7 @@ export class LargeObjects {
     const wanted = wantedOf(object, { ...segmentsOfManifest(manifest), index: 0 });
     const above = response.meta?.head;
     if (above?.arrivingUpTo !== undefined) this.#bodies.markAbove(wanted, above.arrivingUpTo);
-    // If the next tier sent a manifest, the segments' owners fetch from that tier, and there is no body to read.
+    // If the next tier sent a manifest, the segments' owners fetch from that tier, so the body stays unopened.
     if (above !== undefined || response.body.kind !== "stream") return;
     if (isUnranged) this.#bodies.markUnranged(wanted);
     const source = received(response.body, object.route.origin, this.#ports, "segmentReadBytes");
