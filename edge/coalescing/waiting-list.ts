@@ -84,7 +84,7 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
     slot.lapsesAt = addMillis(this.#now(), millis(SLOT_LAPSES_MILLIS));
   }
 
-  /** Removes a leader, and replaces it by the follower that has waited longest. */
+  /** Removes a leader, and makes the longest-waiting followers leaders, as far as `width` allows. */
   leave(slot: Slot): void {
     this.#slots.delete(slot);
     this.advance();
