@@ -126,8 +126,8 @@ export function originSender(
         : undefined;
     const { method, bytes } = request.content ?? { method: request.method, bytes: null };
     const content = { method, body: upload?.body ?? (bytes as BodyInit | null), signal: controller.signal };
-    // Skip the team's hook for a path with dot segments: its `Request` would resolve /bucket/../other before the
-    // bucket's rules could refuse it.
+    // Skip the team's hook for a bucket's path with dot segments: its `Request` would resolve /bucket/../other before
+    // the bucket's rules could refuse it.
     const hook = !hasSecrets || (origin.s3 && hasDotSegment(s3Path(path))) ? undefined : aroundOrigin();
     const hooked =
       hook && hookedExchange(hook, { request, headers, content, prepared }, { name, environment, after, prepare });
