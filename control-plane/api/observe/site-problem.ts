@@ -139,7 +139,7 @@ function failingMajority(rows: readonly Row[], servedPerListed: number, now: Epo
 function failingFirstPage(rows: readonly Row[]): Row | undefined {
   const first = rows.find(({ path, failedInRow }) => path === "/" && failedInRow > 0);
   if (first?.hasWorked) return first.failedInRow >= REPEATED && failsForAll(first) ? first : undefined;
-  // A failing home page is ignored if only files or API calls work: such a host needs none.
+  // A home page that has never worked is ignored if only files or API calls work: such a host needs none.
   return rows.some(isWorkingPage) || !rows.some(({ hasWorked }) => hasWorked) ? first : undefined;
 }
 
