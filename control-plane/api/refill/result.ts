@@ -74,7 +74,7 @@ export function joined(one: RefillLine, other: RefillLine): RefillLine {
   return { ...one, outcome: one.outcome === "hit" ? other.outcome : one.outcome, bytes: one.bytes + other.bytes };
 }
 
-/** Whether a refill's fetch has left the response cached. */
+/** Whether a refill's fetch has left a cached response that the URL's visitors will get. */
 export const isWarm = (
   line: RefillLine,
 ): line is Extract<RefillLine, { readonly kind: "visited" }> & { detail?: undefined } =>
