@@ -98,6 +98,7 @@ function invalidQuery({ req }: Context, { issues: [issue] }: z.ZodError): Respon
 export const noSuchRegion = (regions: readonly string[]): Response =>
   problemResponse(problem("no-such-region", `the regions are ${regions.join(", ")}`));
 
+/** A problem as a response (RFC 9457 section 3). */
 export const problemResponse = (what: ApiProblem, headers: Readonly<Record<string, string>> = {}): Response =>
   new Response(JSON.stringify(what), {
     status: what.status,
