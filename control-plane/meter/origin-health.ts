@@ -96,7 +96,8 @@ function extended(known: History | undefined, counts: Counts, now: EpochMillis):
   const responseCount = Math.max(counts.responses, counts.closed);
   const failed = Math.max(counts.failures, counts.opened);
   // Once failover avoids a failed origin, only its `failovers` counter grows. So failovers count as failures, but only
-  // if a request has failed since the origin's last response. Otherwise they have another cause, such as a 404.
+  // if a request has failed since the origin's last response. Otherwise they have another cause, such as a 404 that is
+  // counted in another batch.
   const unexplained = Math.max(0, counts.failovers - counts.responses - counts.rejected - failed);
   const hasOpened = counts.opened > counts.closed || (before.hasOpened && responseCount === 0);
   // Requests that an open breaker rejects count against the origin. Those that a full queue rejects do not.

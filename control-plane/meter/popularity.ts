@@ -31,7 +31,7 @@ export class Popularity {
     this.#agedAt = at;
   }
 
-  /** Adds newly reported URLs and their requests. An entry with `isGone` removes its URL instead. */
+  /** Adds newly reported URLs and their requests. An entry with `isGone` removes that variant of the URL instead. */
   add(more: readonly PopularUrl[], now: EpochMillis): void {
     if (Math.abs(now - this.#agedAt) >= AGEING_MILLIS) [this.#urls, this.#agedAt] = [tableOf(this.at(now)), now];
     for (const one of more) {

@@ -76,6 +76,7 @@ export function mergeTotals(parts: readonly Measurements[]): Totals {
 export const seriesIn = (totals: Measurements): number =>
   Object.keys(totals.counters).length + Object.keys(totals.distributions).length + Object.keys(totals.gauges).length;
 
+/** The sum of two histograms with the same buckets. */
 export function addDistributions(before: Distribution | undefined, added: Distribution): Distribution {
   if (before === undefined) return added;
   return {
