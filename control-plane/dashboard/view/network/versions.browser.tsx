@@ -10,7 +10,7 @@ import { panel, table, whenLoaded } from "../table.browser.tsx";
 
 type VersionChange = ConfigVersions["changes"][number];
 
-/** A region's configuration version, with a remark if it is a canary, is changing, or cannot use the newer version. */
+/** A region's configuration version, with a remark if it is a canary, is changing, or cannot use the wanted version. */
 export function versionIn(id: string, { responses: { config } }: PageState): ComponentChildren {
   const { regions = [], trial: canary } = config?.kind === "value" ? config.value : {};
   const { version = "–", state = "in-force", reason } = regions.find(({ region }) => region === id) ?? {};
