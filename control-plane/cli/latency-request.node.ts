@@ -23,7 +23,9 @@ import type { Terminal } from "./terminal.node.ts";
 const GLOBALPING_PROBES = 50;
 
 const DEFAULT_FRONT_DOOR = "http://127.0.0.1:8787";
-/** The defaults of `--samples`. Comparing the p90 of two runs from five places needs more samples than a single run. */
+/**
+ * The defaults of `--samples`: enough for one run's table, and enough to compare the p90 of two runs from five places.
+ */
 const SAMPLES = { alone: 30, compared: 100 };
 
 export interface LatencyOptions extends CommonOptions {

@@ -89,7 +89,7 @@ export type Shell = (typeof SHELLS)[number];
 
 /**
  * Generates a shell's completion script. Unless a `meridian` command exists, the script defines one that runs
- * `program`, the path of `meridian.mjs`.
+ * `program`, the path of `meridian.mjs`, so that it works in every folder without npx.
  */
 export function completionScript(shell: Shell, commands: readonly CompletableCommand[], program: string): string {
   const runs = `command node ${quoted(program)}`;

@@ -93,7 +93,7 @@ async function explain(url: string, command: Command, terminal: Terminal): Promi
   const query = { url: siteUrl(url, client.api, terminal.folder), method, from, fields: headers, content };
   let result = await client.call(ROUTES.explain, { query: { ...query, live: isLive ? "true" : undefined } });
   // A token that is limited to a host may be refused the live data of its alias. The call is then repeated without
-  // `live`.
+  // `live`, unless the user gave `--live`.
   const isForbidden =
     result.kind === "failed" && "problem" in result.failure && result.failure.problem.code === "host-not-allowed";
   if (isForbidden && !options.live) result = await client.call(ROUTES.explain, { query });

@@ -15,7 +15,7 @@ export const right = (title: string): Column => ({ title, isRight: true });
 const described = (column: Column): Exclude<Column, string> =>
   typeof column === "string" ? { title: column } : column;
 
-/** Marks a column as one that a narrow terminal may hide. */
+/** Marks a column as one that a narrow terminal may hide, the rightmost first. */
 export const optional = (column: Column): Column => ({ ...described(column), isOptional: true });
 
 type Rows = readonly (readonly string[])[];
