@@ -78,8 +78,8 @@ function checkShield({ origin, shield, decidedBy, regions }: OriginTimes): Check
 const placeOf = (region: RegionId) => REGIONS[REGIONS[region].runsIn ?? region].place;
 
 /**
- * Whether two distant regions got responses too fast to have come from one server: their times add up to less than a
- * quarter of the round trip between them.
+ * Whether two distant regions got responses too fast to have come from one server. Their times should add up to at
+ * least the round trip between the regions. To be safe, this is true only below a quarter of that.
  */
 function isTooFast(a: Timed, b: Timed): boolean {
   const between = roundTrip(placeOf(a.region), placeOf(b.region));
