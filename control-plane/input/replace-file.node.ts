@@ -25,7 +25,10 @@ import { dirname, isAbsolute, join, sep } from "node:path";
  */
 const NOT_REPLACEABLE = ["EACCES", "EPERM", "EROFS", "EBUSY", "EXDEV", "ENOENT", "ENOTSUP", "EINVAL"];
 
-/** Matches paths of open descriptors, such as `/dev/stdout`, which must be written in place. */
+/**
+ * Matches paths of open descriptors, such as `/dev/stdout`. They are written in place, because their holder would not
+ * see a new file.
+ */
 const DESCRIPTOR = /^\/(?:dev\/(?:std|fd\/)|proc\/)/;
 
 /** Replaces or creates the file at `path`. Throws the system's error, also if the file is read-only. */
