@@ -14,7 +14,10 @@ const VERSION = /\?.*\d|(?=\w*(?:\d|[A-Z]\w*[A-Z]))\w{8,}|[@/]v?\d+\.\d+\.\d+/;
 /** A script's or style sheet's name that changes with each build. */
 export const HASHED_NAME = /^[^?]*?[/.-](?=[\w-]{0,7}[\dA-Z])(?:\w{8,}|[\w-]{8})(?:\.\w+)?\.(?:m?js|css)(?:\?|$)/;
 
-/** Whether caching a response for `seconds` would hide a change for hours. False for immutable or versioned files. */
+/**
+ * Whether caching a response for `seconds` would hide a change for hours. False if the response is immutable, or has a
+ * versioned path and is not HTML, JSON or XML.
+ */
 export function staysOldForLong(path: string, response: SeenResponse, seconds: number): boolean {
   const { status } = response;
   if (status !== 200 || seconds < LONG_SECONDS || isImmutable({ status, headers: headersOf(response) })) return false;
