@@ -58,12 +58,12 @@ const INTRODUCTION = `Look up the \`code\` of an [error](#errors), or the cause 
 [How caching works](../guide/how-caching-works.md) explains *edge*, *shard* and *shield*.`;
 
 const ERRORS = `Meridian's own errors have \`Content-Type: application/problem+json\`, a stable \`code\` in the body, and a
-\`Proxy-Status\` header. They are never cached. An error without these is your origin's own. A route's
-[\`errorPages\`](routes.md#error-pages) replace the body. Otherwise, browsers show a 403, 429 or 5xx as a short page with its code.`;
+\`Proxy-Status\` header. They are never cached. Any other error comes from your origin. For a 403, 429 or 5xx, browsers get
+a short page with the code. A route's [\`errorPages\`](routes.md#error-pages) replace the body.`;
 
-const CAUSES = `\`npx meridian top\` counts misses by these causes. In \`Cache-Status\`, a cause is the value of \`detail\`, or else of
-\`fwd\`; \`new\` and \`query\` are both \`fwd=uri-miss\`. A few, such as \`at-shield\` and \`origin-error\`, are only in \`top\`. The
-[settings](settings.md) are those of a route, except for \`memoryMiB\` and \`shelfMiB\`.`;
+const CAUSES = `\`npx meridian top\` counts misses by these causes. \`Cache-Status\` shows the cause in \`detail\`, or in \`fwd\` if there is no \`detail\`.
+\`new\` and \`query\` both appear as \`fwd=uri-miss\`. A few causes, such as \`at-shield\` and \`origin-error\`, appear only in \`top\`.
+The remedies name a route's [settings](settings.md).`;
 
 const STALE = `If Meridian [serves an expired response](caching.md#lifetimes), \`Cache-Status\` has a hit with a negative \`ttl\`, and
 \`detail\` says why:
@@ -73,7 +73,7 @@ const STALE = `If Meridian [serves an expired response](caching.md#lifetimes), \
 | \`refreshing\` | A new response is being fetched in the background (\`stale-while-revalidate\`). |
 | \`origin-503\`, or another status | The origin has responded with this error (\`stale-if-error\`). |
 | \`origin-error\` | Another visitor's request for this URL has just failed. |
-| \`late\` | The origin's fetch is over ${STALE_AFTER_MILLIS / 1_000} seconds old, or the request's time is up. |
+| \`late\` | The origin has taken over ${STALE_AFTER_MILLIS / 1_000} seconds, or the request has timed out. |
 | the code of [an error](#errors) | The visitor would have got this error. |
 | \`cut-off\` | The region is [cut off](consistency.md#when-a-region-is-cut-off). This hides the other reasons. |`;
 
@@ -97,7 +97,8 @@ function section(heading: string, head: readonly string[], rows: readonly [strin
   const all = rows.flatMap(([, , advice]) => sentencesOf(advice));
   // Only a command that shows more helps with every row. A remedy, such as adding shards, stays in its own.
   const general = [...new Set(all)].filter(
-    (one) => one.startsWith("npx meridian") && all.filter((other) => other === one).length >= REPEATED_FROM,
+    (one) =>
+      /^(?:npx meridian|Search|Check) /.test(one) && all.filter((other) => other === one).length >= REPEATED_FROM,
   );
   const cells = rows.map(([first, meaning, advice]) => {
     const own = sentencesOf(advice).filter((one) => !general.includes(one));
@@ -124,7 +125,7 @@ export function errorsPage(): string {
   );
   const images = [
     "## Original images",
-    "On a route with [`images`](images.md), `explain` and `meridian-image;detail=` in `Cache-Status` say why a visitor gets the original.",
+    "If a route with [`images`](images.md) serves the original, `Cache-Status` has the reason after `meridian-image;detail=`. `explain` shows it too.",
     table(
       ["reason", "meaning and remedy"],
       Object.entries<CauseTexts[string]>(IMAGE_REASONS).map(([name, { text, advice = "" }]) => [

@@ -56,7 +56,7 @@ export const UNUSABLE_CAUSES: CauseTexts = {
     advice: 'Set clientCacheControl: "except-reload" to make F5 a hit, or "ignore" if no client should decide that.',
   },
   partial: { text: "only a part of the file was cached" },
-  part: { text: "a range of a file that is not cached" },
+  part: { text: "the request was for a range of an uncached file" },
 };
 
 /** Reasons why a response is not cached. */
@@ -78,7 +78,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
     advice: SEE_THE_ADVISOR,
   },
   cookie: {
-    text: 'requests have cookies that are not in the key, and the response varies by them, has differed with them, or the route has unknownCookies: "origin"',
+    text: 'requests have cookies that are not in the key, and either these affect the response or the route has unknownCookies: "origin"',
     advice: SEE_THE_ADVISOR,
   },
   authorization: {
@@ -90,7 +90,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
     advice: SEE_THE_ADVISOR,
   },
   "form-token": {
-    text: "the page has a form's token, a nonce or no HTML tag, or was too long or too slow to be searched, so pageSeconds leaves it out",
+    text: "pageSeconds skips the page: it has a form's token, a nonce or no HTML tag, or was too long or slow to scan",
     advice: "If guests never send that form, give the page a TTL with fetchOrigin (docs/reference/own-code.md).",
   },
   "cross-origin": {
@@ -99,10 +99,10 @@ export const UNCACHED_CAUSES: CauseTexts = {
   },
   parameters: {
     text: "the URL redirects to another site, and requests have parameters that are not in the key",
-    advice: "Let the edge respond to it with actions.redirect, or add the parameters to key.query.",
+    advice: "Redirect with actions.redirect instead, or add the parameters to key.query.",
   },
   "fill-differs": {
-    text: "a request without the visitors' headers and cookies gets another status, type, redirect or content than they do",
+    text: "the status, type, redirect or content differs without the visitors' headers and cookies",
     advice: SEE_THE_ADVISOR,
   },
   "fill-fails": {
@@ -110,7 +110,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
     advice: SEE_THE_ADVISOR,
   },
   "fill-limited": {
-    text: "the origin's rate limit counts all of Meridian's fills as one client, and responds to them with 429",
+    text: "the origin's rate limit treats Meridian as one client, and responds with 429",
     advice: SEE_THE_ADVISOR,
   },
   personal: { text: "the response was made for one client" },
@@ -119,11 +119,11 @@ export const UNCACHED_CAUSES: CauseTexts = {
     advice: "This ends a minute after the purge. To avoid it, let that cache bypass Meridian's requests.",
   },
   vary: {
-    text: "the origin varies by * or by the client",
+    text: "the response's Vary is * or names a header that is specific to the client",
     advice: SEE_THE_ADVISOR,
   },
   "vary-withheld": {
-    text: "the origin varies by a header that it is not sent",
+    text: "the response's Vary names a header that the route does not forward",
     advice: SEE_THE_ADVISOR,
   },
   "too-large": {
@@ -141,21 +141,21 @@ export const UNCACHED_CAUSES: CauseTexts = {
     text: "the request was a HEAD, or had another method whose response is not cached",
     advice: "curl -I sends HEAD, which may not fill the cache. Check with GET: curl -si URL",
   },
-  "must-understand": { text: "the origin allows caching only what the cache understands (must-understand)" },
+  "must-understand": { text: "the response has must-understand and a status that Meridian does not know" },
   status: { text: "responses with this status are not cached" },
   "origin-error": {
     text: "the origin responds with an error (5xx)",
-    advice: "npx meridian tail --status 5xx shows these requests. The origin's own log has the reason.",
+    advice: "npx meridian tail --status 5xx shows these requests. Check the origin's log.",
   },
   "shield-error": { text: "the shield got no response from the origin", advice: "The error's code has the reason." },
   "event-stream": { text: "an event stream" },
   overtaken: {
     text: "it was purged again and again while the origin rendered it",
-    advice: "Purge less often than the page takes. npx meridian purge list shows who purges.",
+    advice: "Leave more time between purges. npx meridian purge list shows who purges.",
   },
-  settling: { text: "a purge gives the origin time to settle" },
+  settling: { text: "caching is paused after a purge, while the origin catches up" },
   "cut-off": { text: "the region was cut off", advice: "npx meridian status shows the cut links." },
-  "version-changed": { text: "the configuration changed during the request, so the earlier rules decided on caching" },
+  "version-changed": { text: "the configuration changed during the request, so the earlier rules applied" },
 };
 
 /** Reasons why a cached response is outdated. */
@@ -170,7 +170,7 @@ export const OUTDATED_CAUSES: CauseTexts = {
   },
   "invalidation-delayed": {
     text: "a POST, PUT or DELETE could not clear its URL in every cache at once",
-    advice: "A purge follows by itself. The old page may be served until that is complete.",
+    advice: "The old page may be served until an automatic purge completes.",
   },
   "invalidation-failed": {
     text: "a POST, PUT or DELETE could not clear its URL from the cache",
@@ -217,11 +217,11 @@ export const BYPASS_CAUSES: CauseTexts = {
   "contents-full": { text: "too many requests with a body were arriving at once" },
   "not-a-query": {
     text: "a POST that may change something",
-    advice: "Expected for GraphQL mutations. A persisted query needs its document, or has to be a GET.",
+    advice: "Expected for GraphQL mutations. Send persisted queries as GETs, or with their full text.",
   },
   "selecting-value-too-long": { text: "a header in the key has a very long value" },
   "plain-http": {
-    text: "the visitor uses plain HTTP and the origin is https, so the server's port 80 responds",
+    text: "a plain HTTP request for an https origin is forwarded to its port 80",
     advice: "Let the server redirect to https, or give the route actions.redirect with https: true.",
   },
   "resumable-upload": { text: "a client asks where to resume an upload, which only the origin knows" },

@@ -16,14 +16,14 @@ const LOG = "Search Meridian's log for the response's Meridian-Request-Id.";
 const REPORT = `This is a fault of Meridian. ${LOG}`;
 const AGAIN = "Try again in a moment.";
 const MORE_SHARDS = "If it lasts, add shards with npx meridian region shards.";
-const DEPLOYING = "It ends when the deployment has reached every region.";
+const DEPLOYING = "Wait for the deployment to finish.";
 const SIGN = "Sign the URL with npx meridian sign.";
 const CLIENT = "Correct the client.";
-const RANGES = "Check that the origin responds to requests with Range. Its own log may have the reason.";
+const RANGES = "Check that the origin supports Range requests, and look in its log.";
 
 /** The remedy if Cloudflare's security rules challenge a shard's origin requests. */
 export const EXEMPT_FROM_CHALLENGE =
-  "Exempt Meridian's origin requests from the rule that the zone's Security Events name (docs/reference/deploying.md).";
+  "Find the rule in the zone's Security Events, and exempt Meridian's origin requests (docs/reference/deploying.md).";
 
 /** Errors for which the origin gave no usable response. */
 export const ORIGIN_ERRORS: ErrorTexts = {
@@ -49,13 +49,13 @@ export const ORIGIN_ERRORS: ErrorTexts = {
   "origin-http-response-timeout": [
     504,
     "the origin does not respond in time",
-    "Its own log may say why. headerTimeoutSeconds is the limit.",
+    "Check its log. The limit is headerTimeoutSeconds.",
   ],
   "origin-http-protocol-error": [502, "the origin's response is not valid HTTP", RUN_THE_DOCTOR],
   "origin-http-response-transfer-coding": [
     502,
     "the origin uses a transfer coding that is not supported",
-    "Let it send chunked, or a Content-Length.",
+    "Use chunked encoding or a Content-Length.",
   ],
   "origin-http-response-header-section-size": [
     502,
@@ -67,11 +67,11 @@ export const ORIGIN_ERRORS: ErrorTexts = {
   "origin-breaker-open": [
     503,
     "the origin failed repeatedly, so it gets a request only every few seconds",
-    `The failures before have the reason: npx meridian tail --status 5xx. ${RUN_THE_DOCTOR}`,
+    `See the earlier failures with npx meridian tail --status 5xx. ${RUN_THE_DOCTOR}`,
   ],
   "origin-challenged": [
     502,
-    "Cloudflare challenges the shard's request, and the edge may not fetch from the origin instead",
+    "Cloudflare sent the shard a bot challenge, and the edge may not fetch from the origin instead",
     EXEMPT_FROM_CHALLENGE,
   ],
   "origin-bucket-redirect": [
@@ -93,19 +93,15 @@ export const ORIGIN_ERRORS: ErrorTexts = {
   "origin-not-modified-unasked": [
     502,
     "the origin sent 304 to a request without If-None-Match or If-Modified-Since",
-    'A cache at the origin is a common reason. If your clients expect that 304, put a route for that path first, with `mode: "bypass"` and the path\'s present guards.',
+    'A cache at the origin is a common reason. If your clients expect that 304, add a first route for that path, with `mode: "bypass"` and the same guards as now.',
   ],
   "origin-part-unasked": [
     502,
     "the origin sent 206 to a request without Range",
     "Let it send the whole body, with 200.",
   ],
-  "origin-body-broken": [
-    502,
-    "the origin's page or error response was incomplete",
-    "The origin's own log has the reason.",
-  ],
-  "fill-timeout": [504, "the origin request that this request waited for took too long", SLOW],
+  "origin-body-broken": [502, "the origin's page or error response was incomplete", "Check the origin's log."],
+  "fill-timeout": [504, "the fetch from the origin took too long", SLOW],
   "no-connection": [502, "the origin did not accept a WebSocket", "Check that a proxy at the origin forwards Upgrade."],
   loop: [508, "the origin leads back to Meridian", "Point the origin's url and host at the server, not at the CDN."],
 };
@@ -126,7 +122,7 @@ export const REQUEST_ERRORS: ErrorTexts = {
   "bad-field": [400, "a header has a control character", CLIENT],
   "ntlm-login": [
     400,
-    "NTLM would log in a connection to the origin, which other visitors use too",
+    "NTLM authenticates a whole connection, and visitors share the connections to the origin",
     "Use another kind of login, or a host name that does not lead through Meridian.",
   ],
   "bad-meridian-from": [
@@ -137,11 +133,11 @@ export const REQUEST_ERRORS: ErrorTexts = {
   "bad-min-purge": [400, "Meridian-Min-Purge is not a purge's id", "Send the id from the purge's receipt."],
   "ambiguous-path": [
     400,
-    "the origin could read the path as that of several protected routes",
-    "Request the plain path, without %2F, %5C, //, ; or other capitals. See strictPaths.",
+    "the path is ambiguous, and could belong to several protected routes",
+    "Request the plain path, without %2F, %5C, //, ; or changed case. See strictPaths.",
   ],
   "content-of-get": [400, "a GET or HEAD that bypasses the cache has a body", "Send a POST."],
-  [PURGE_NOT_HERE]: [405, "a purge at the site's address, which purged nothing", RELAY_ADVICE],
+  [PURGE_NOT_HERE]: [405, "a purge was sent to the site's address, so nothing was purged", RELAY_ADVICE],
   "method-not-here": [405, "TRACE and CONNECT are not forwarded", "Use another method."],
   "url-too-long": [414, "the URL is too long", "Send the data in a POST."],
   "fields-too-large": [431, "the request's headers are too large", "Large cookies are a common reason."],
@@ -164,15 +160,15 @@ export const REQUEST_ERRORS: ErrorTexts = {
   "deployment-check": [
     409,
     "the request only checks which deployment responds",
-    "Nothing: npx meridian deploy sends it.",
+    "This is normal during npx meridian deploy.",
   ],
   "not-own-fetch": [
     403,
     "the request has the header of Meridian's own origin requests, without a valid signature",
     "Do not copy Meridian's headers into other requests.",
   ],
-  "client-gone": [502, "the client disconnected before the response", "Nothing: only logs have this code."],
-  "origin-cancelled": [502, "the origin request was no longer needed", "Nothing: only logs have this code."],
+  "client-gone": [502, "the client disconnected before the response", "Only logs show this code."],
+  "origin-cancelled": [502, "the origin request was no longer needed", "Only logs show this code."],
 };
 
 /** Refusals by a route's `actions`. */
@@ -197,7 +193,7 @@ export const ACTION_ERRORS: ErrorTexts = {
   "signature-method": [
     403,
     "the signature does not allow this method",
-    "Put a copy of the route before it, with the method in match.methods. Give the copy a key of its own, or every signed link allows that method.",
+    "Add a copy of the route above the original, with the method in match.methods. Give the copy a key of its own, or every signed link allows that method.",
   ],
   "signature-address-unknown": [
     403,
@@ -234,18 +230,14 @@ export const LOAD_ERRORS: ErrorTexts = {
   "too-many-waiting": [
     503,
     "more requests wait for a response than the edge has memory for",
-    "Is the origin slow? ttl.staleWhileRevalidateSeconds lets visitors pass without waiting. Beside ttl.pageSeconds, use ttl.pageStaleSeconds.",
+    "Is the origin slow? ttl.staleWhileRevalidateSeconds serves expired responses without a wait. With ttl.pageSeconds, use ttl.pageStaleSeconds.",
   ],
   "too-many-handshakes": [
     503,
     "too many WebSockets are being opened at once",
     "Let clients reconnect after a random pause.",
   ],
-  "origin-no-free-connection": [
-    503,
-    "a shard had no free connection",
-    "Nothing: the edge sends such a request itself.",
-  ],
+  "origin-no-free-connection": [503, "a shard had no free connection", "The edge contacts the origin instead."],
   "origin-uploads-full": [503, "too many uploads are beginning at once", AGAIN],
 };
 
@@ -270,10 +262,14 @@ export const REGION_ERRORS: ErrorTexts = {
   "shield-behind": [503, "a purge has not reached the shield yet", `${AGAIN} ${STATUS}`],
   "cut-off": [503, 'the region is cut off from purges, and the route has whenCutOff: "refuse"', STATUS],
   "purge-unknown": [503, "the purge in Meridian-Min-Purge has not reached the region", `Check the id. ${AGAIN}`],
-  "held-back": [503, "a region is so slow that the request could have reached the origin twice", `${AGAIN} ${STATUS}`],
+  "held-back": [
+    503,
+    "a slow region may already have forwarded the request, so no second one was sent",
+    `${AGAIN} ${STATUS}`,
+  ],
   "purged-while-filling": [
     503,
-    "each response was outdated before it could be sent: the region is cut off and the origin slow, or a large file keeps being purged",
+    "every fetched response was outdated on arrival: either a cut-off region has a slow origin, or a large file keeps being purged",
     "npx meridian status shows cut links, and npx meridian purge list the purges.",
   ],
   "storage-failed": [

@@ -5,7 +5,7 @@
 import type { CauseTexts } from "./causes.ts";
 
 export const IMAGE_REASONS = {
-  "not-asked": { text: "the URL has no width, and the file is no JPEG or Accept asks for no other format" },
+  "not-asked": { text: "the URL has no width, and either the file is not a JPEG or Accept names no other format" },
   credentials: { text: "the request has credentials, for which the origin may send another image" },
   cors: {
     text: "the request comes from another site, so it needs the origin's CORS headers",
@@ -24,10 +24,13 @@ export const IMAGE_REASONS = {
   "too-large": { text: "the original has more than 8 MiB", advice: "Upload a smaller file." },
   "not-smaller": { text: "the result was not smaller than the original" },
   settling: { text: "the original was just purged, and the origin may still send the old one" },
-  "per-day": { text: "the day's transformations are spent", advice: "Raise images.perDay, or set key.query." },
+  "per-day": {
+    text: "the daily limit of transformations is reached",
+    advice: "Raise images.perDay, or exclude needless parameters with key.query.",
+  },
   failed: { text: "the image is broken, or Cloudflare Images has failed", advice: "The Worker's log has the error." },
   slow: { text: "the result was not ready in time" },
-  unavailable: { text: "the origin or a shard has failed, or a deployment is adding or removing the setting" },
+  unavailable: { text: "the origin or a shard has failed, or a deployment is turning resizing on or off" },
 } as const satisfies CauseTexts;
 
 /** Why a visitor gets the original image instead of a resized one. */

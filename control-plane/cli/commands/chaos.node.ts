@@ -53,7 +53,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .option("--rate <n>", "requests a second from each place", wholeNumber(1, MAX_PER_SECOND), 5)
     .option("--places <list>", "where clients are: JP,DE,BR (default: one place near each region)")
     .option("--path <path...>", "paths to request (default: /)")
-    .option("--json", "print the report as JSON and nothing else on standard output")
+    .option("--json", "print the report as JSON")
     .addHelpText(
       "after",
       `

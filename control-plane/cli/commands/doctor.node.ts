@@ -65,9 +65,12 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       .command("doctor")
       .description("check this machine, the configuration and a running CDN, and compare the site with its origin")
       .option("--config <file>", `configuration file (default: ${CONFIG_NAME})`)
-      .option("--url <url>", "the first page to compare, as a URL or a path (default: where init looked, or /)")
-      .option("--from <country>", "the visitors' country; for a deployment, the one that this machine is in")
-      .option("--cookie <name=value>", "also compare as the user whose login cookie this is (default: MERIDIAN_COOKIE)")
+      .option(
+        "--url <url>",
+        "the first page to compare, as a URL or a path (default: the page that init inspected, or /)",
+      )
+      .option("--from <country>", "the visitors' country; for a deployment, give this machine's country")
+      .option("--cookie <name=value>", "also compare pages with this login cookie (default: MERIDIAN_COOKIE)")
       .option("--verbose", "also show the details of passed checks"),
   )
     .addHelpText(

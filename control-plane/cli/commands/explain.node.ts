@@ -47,7 +47,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       )
       .option(
         "--header <line>",
-        "a request header, repeatable (default: a browser's without cookies; with --json but no --live, only its Accept)",
+        "a request header, repeatable (default: a browser's headers without cookies; only Accept for --json without --live)",
         (line: string, lines: readonly string[] = []) => [...lines, line],
       ),
   )
@@ -62,7 +62,7 @@ Examples:
   npx meridian explain 5f0c8a2be1d94c7fa3b6e2d81c0947aa
       Trace a request by its Meridian-Request-Id.
 
-Exit codes: 0 done, 1 failed, 2 bad usage, 3 a region did not respond --live.`,
+Exit codes: 0 done, 1 failed, 2 bad usage, 3 a region did not respond to --live.`,
     )
     .action((url: string, _options: unknown, command: Command) => explain(url, command, terminal));
 }

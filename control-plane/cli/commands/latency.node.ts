@@ -43,10 +43,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       .option("--path <path>", "path and optional query to request (default: /)")
       .option("--url <url>", "the deployment to measure (default: the local run's front door, http://127.0.0.1:8787)")
       .option("--host <host>", "the Host header, for a local run with routes by host")
-      .option(
-        "--direct <url>",
-        "the origin without the CDN, for comparison (default: the local run's path to its origin)",
-      )
+      .option("--direct <url>", "the origin without the CDN, for comparison (default: the local run's origin)")
       .option("--html <file>", "write the report as an HTML page with a map and a chart")
       .option("--save <file>", "save the run as a baseline")
       .option("--compare <file>", "compare with a saved run")

@@ -41,7 +41,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .option("--regions <list>", "comma-separated regions (default: all)")
     .option(
       "--from <place>",
-      "as a client at this country, IP address or latitude,longitude; in its region, unless --regions is given",
+      "request from this country, IP address or latitude,longitude; --regions then defaults to its region",
     )
     .option("--after <receipt>", "a purge's id: responses older than that purge do not count as warm")
     .option("--wait", "wait until it is done")

@@ -32,7 +32,10 @@ export function addShards(region: Command, terminal: Terminal): void {
       .command("shards")
       .description("show a region's shards, or reshard it without downtime")
       .argument("<id>", REGION_IDS.join(" "))
-      .argument("[shards]", "their number (8), or a weight for each (1,1,2): 2 holds twice the keys of 1, and 0 none"),
+      .argument(
+        "[shards]",
+        "a number of shards (8), or their weights (1,1,2); each holds keys in proportion to its weight",
+      ),
   )
     .addHelpText(
       "after",

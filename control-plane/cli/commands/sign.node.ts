@@ -49,7 +49,10 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     )
     .option("--prefix [folder]", "allow all paths below this one (default: the URL's own folder)")
     .option("--address <ip>", "allow only this client: an IPv4 address, or the /64 of an IPv6 address", parseAddress)
-    .option("--cookie", `print the value of the cookie ${SIGNATURE_COOKIE} instead, for players that drop queries`)
+    .option(
+      "--cookie",
+      `print the value of the cookie ${SIGNATURE_COOKIE} instead, for players that drop query strings`,
+    )
     .option("--json", "print one JSON object: { url, cookie, expires }")
     .addHelpText(
       "after",

@@ -55,10 +55,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .option("--prefixes <list>", "the same: URL prefixes, in addition to the hosts", parts)
     .option("--tags <list>", "the same: tags, on every host; shop-* matches a prefix", parts)
     .addOption(expiry())
-    .option(
-      "--print-record",
-      "create nothing; print a record, which does not expire, for a secret API_TOKENS that you write yourself",
-    )
+    .option("--print-record", "only print a record to add to the secret API_TOKENS yourself; that token never expires")
     .addHelpText(
       "after",
       "\nA token cannot have more rights than its creator.\n\nExamples:\n  npx meridian token create --name ci --scopes purge,read --expires 366d\n" +

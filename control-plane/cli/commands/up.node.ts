@@ -56,7 +56,7 @@ export function register(program: Command): void {
     .option("--watch", "apply the configuration and meridian.worker.ts when they are saved (default in a terminal)")
     .option("--no-watch", "read them only at the start")
     .option("--no-delay", "do not emulate network distances")
-    .option("--port <number>", "the front door's port; all other ports shift with it", parsePort, DEFAULT_FRONT_DOOR)
+    .option("--port <number>", "the port for visitors; all other ports shift with it", parsePort, DEFAULT_FRONT_DOOR)
     .option("--state <folder>", "folder for tokens and state (default: .meridian in the project)")
     .option("--geo-database <file>", "a MaxMind-format address database (GeoLite2, GeoIP2, ...)")
     .option("--json", "print one JSON object per line instead of text")

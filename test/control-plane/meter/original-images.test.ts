@@ -47,6 +47,6 @@ test("a meter keeps ten spans for a reason, however long it lasts", () => {
 test("doctor gives the reason's advice, and names a reason of a later release", () => {
   const originalImages = ["per-day", "new-reason"].map((reason) => ({ reason, attempts: 1 }));
   const [known, unknown] = checkImages({ originalImages }).map((result) => JSON.stringify(result));
-  expect(known).toMatch(/transformations are spent.*images\.perDay/);
+  expect(known).toMatch(/transformations is reached.*images\.perDay/);
   expect(unknown).toContain("because new-reason");
 });

@@ -140,7 +140,7 @@ it.each([
   const bodies = [TOPS, { ...EXAMPLES.traffic, limited }, stats];
   const address = await api.start((_, count) => ({ status: 200, body: bodies[count - 1] }));
   const { out } = await runCommand(register, ["top", "--api", address]);
-  expect(/3 attempts.*transformations are spent\. Raise images\.perDay/.test(out)).toBe(isSaid);
+  expect(/3 attempts.*transformations is reached\. Raise images\.perDay/.test(out)).toBe(isSaid);
 });
 
 it("says that purges were widened, and what to do", async () => {
