@@ -95,7 +95,7 @@ const REPEATED_FROM = 3;
 function section(heading: string, head: readonly string[], rows: readonly [string[], string, string][]): string[] {
   const sentencesOf = (advice: string): string[] => advice.split(/(?<=[.?]) /);
   const all = rows.flatMap(([, , advice]) => sentencesOf(advice));
-  // Only a command that shows more helps with every row. A remedy, such as adding shards, stays in its own.
+  // Only advice on where to look helps with every row. A remedy, such as adding shards, stays in its own row.
   const general = [...new Set(all)].filter(
     (one) =>
       /^(?:npx meridian|Search|Check) /.test(one) && all.filter((other) => other === one).length >= REPEATED_FROM,
