@@ -40,7 +40,7 @@ test("the shares of the default are those of the table that explains them", () =
 
 test("stored responses get what the manual promises", () => {
   const [usual, small] = [LIMITS.memoryMiB.default, 64].map((memoryMiB) => sharesOf(memoryMiB).entries / MiB);
-  expect(textOf("docs/reference/settings.md")).toContain(`${usual} MiB are for cached responses; of 64, ${small} MiB`);
+  expect(textOf("docs/reference/settings.md")).toContain(`get ${usual} MiB by default, and ${small} MiB at 64`);
 });
 
 test("the largest budget is less than 85 percent of what the platform allows", () => {
