@@ -20,8 +20,8 @@ const API_BUCKETS = 1_024;
 export const API_SCOPE_BURST = 20_000;
 export const API_SCOPES_PER_SECOND = 500;
 /**
- * How many scopes of one token's purges may be settling (`settleSeconds`) at once. A shard can track four times as
- * many.
+ * How many scopes (URLs, tags and so on) a token may have within their `settleSeconds` at once. A shard can track four
+ * times as many.
  */
 export const API_SETTLE_WINDOWS = 8_192;
 
