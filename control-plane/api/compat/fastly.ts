@@ -78,8 +78,7 @@ export function fastlyProblem(what: ApiProblem): {
 }
 
 /**
- * Turns an error's pointer `/tags/3` into `surrogate key 3: `. Other pointers give no prefix, because their calls have
- * only one target.
+ * Turns the JSON pointer `/tags/3` into the error prefix `surrogate key 3: `. Any other pointer gives an empty prefix.
  */
 const errorPrefix = (pointer: string): string =>
   pointer.replace(/^\/tags\/(\d+)$/, "surrogate key $1: ").replace(/^\/.*$/, "");

@@ -37,7 +37,10 @@ export function mountFastly(on: Mount): void {
 const tokenOf = ({ req }: Context): string | undefined =>
   req.header("fastly-key") ?? bearerToken(req.header("authorization"));
 
-/** Fastly's WordPress plugin requests the service's name before each purge, and silently gives up without it. */
+/**
+ * Responds to Fastly's `GET /service/ID` with a fixed name. Fastly's WordPress plugin sends this request before each
+ * purge, and silently gives up if it fails.
+ */
 async function describeService(on: Mount, context: Context): Promise<Response> {
   const admission = await admit(on, context, tokenOf(context), ["purge"]);
   if (admission.kind === "refused") return refuse(withFastlyKey(admission.problem), admission.headers);
