@@ -13,7 +13,7 @@ export interface Links {
   readonly cutLinks: { readonly from: RegionId; readonly to: RegionId; readonly since: string }[];
 }
 
-/** One hub's report about another. Instants are from its own clock, in ISO 8601, and compared as text. */
+/** One hub's report about another hub. Times are by the reporting hub's clock, in ISO 8601, and compared as text. */
 interface PeerReport {
   readonly from: RegionId;
   readonly heardAt?: string | undefined;

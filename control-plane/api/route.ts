@@ -59,7 +59,7 @@ type JsonOf<Declared> = Declared extends {
 
 /** The type of a route's parsed query. */
 export type QueryOf<R extends ApiRoute> = OutputOf<R["query"]>;
-/** A route's JSON response, over all success statuses. */
+/** The union of the JSON body types of a route's successful responses. */
 export type ResponseOf<R extends ApiRoute> = JsonOf<R["responses"][keyof R["responses"]]>;
 export type LineOf<R extends ApiRoute> = OutputOf<R["line"]>;
 

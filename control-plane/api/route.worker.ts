@@ -86,7 +86,10 @@ const admitting =
     return next();
   };
 
-/** **Decided: a repeated query parameter is refused**, since either value might be the intended one. */
+/**
+ * The error response for an invalid query. A repeated parameter is invalid, because either value might be the intended
+ * one.
+ */
 function invalidQuery({ req }: Context, { issues: [issue] }: z.ZodError): Response {
   const name = issue?.path.join(".") ?? "";
   const isRepeated = (req.queries(name)?.length ?? 0) > 1;

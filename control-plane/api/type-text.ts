@@ -16,7 +16,7 @@ const NOT_IN_TYPES = new Set(
 export const declarationOf = (name: string, schema: JsonSchema): string =>
   `${commentOf(schema, "")}export type ${name} = ${typeText(schema)};\n`;
 
-/** A schema as a type. A reference is the name of its target. */
+/** Prints a JSON schema as a TypeScript type. A `$ref` becomes a type name. */
 export function typeText(schema: JsonSchema, indent = ""): string {
   const { $ref, const: constant, enum: values, anyOf, oneOf, type, items, properties, required, ...rest } = schema;
   const { additionalProperties, ...others } = rest;
