@@ -15,8 +15,8 @@ const MIN_FRESH_SHARE = 0.1;
 /** A cache that is this full is listed even if it has evicted nothing. */
 const NEARLY_FULL = 0.9;
 /**
- * Raising `memoryMiB` to its maximum is advised only if the cache gains this much. The default setting must not
- * qualify, although its reported capacity can be 11.5 MiB lower: 2.5 by the setting, and 9 in temporary use elsewhere.
+ * The minimum gain in cache capacity for advising a higher `memoryMiB`. The default setting must never qualify. Its
+ * cache is 2.5 MiB below the maximum, and may lend out another 9 MiB.
  */
 const MIN_MEMORY_GAIN = 12 * MiB;
 

@@ -69,9 +69,9 @@ export function costlyCookies(tops: Tops, routes: readonly Route[]): CostlyCooki
 }
 
 /**
- * Lists the cookies that were seen to change a page, and that their route's settings do not name. A differing page is
- * blamed on all of the visitor's cookies, even innocent ones. So a cookie that sometimes got the shared page is left
- * out if another cookie never did, and was blamed at least as often.
+ * Lists the cookies that seem to change a page and are not in their route's settings. A changed page counts against all
+ * of a visitor's cookies. So a cookie with mixed results is omitted if another cookie always changed the page, and at
+ * least as often.
  */
 export function changingCookies(tops: Tops, routes: readonly Route[]): CostlyCookie[] {
   const always = costlyCookies(tops, []).filter(({ same }) => same === 0);
@@ -93,15 +93,14 @@ const isDecided = (name: string, route: Route | undefined): boolean =>
     [...route.bypassCookies, ...(route.ignoreCookies ?? [])].some((pattern) => matches(pattern, name)));
 
 /**
- * Whether a cookie still causes misses. If its route ignores unknown cookies, any comparisons predate that setting and
- * do not count.
+ * Whether a cookie still causes misses. If the route ignores unknown cookies, only misses without a comparison count.
  */
 const stillCosts = ({ misses, notCompared, asLogin }: CostlyCookie, route: Route | undefined): boolean =>
   route?.sameForAll || route?.unknownCookies === "ignore" ? notCompared + asLogin > 0 : misses > 0;
 
 /**
- * Rounds a cookie's decaying counts. Evidence against ignoring the cookie is rounded up to 1, so that it outlasts
- * equally old evidence in favour.
+ * Rounds a cookie's counts, which decay over time. Counts that speak against ignoring the cookie are rounded up to 1,
+ * so that they are the last to vanish.
  */
 function countsOf(sum: (what: CookieCount) => number): CookieCounts {
   const lasting = (faded: number): number => (faded < FADED_COOKIE_COUNT ? 0 : Math.max(1, Math.round(faded)));

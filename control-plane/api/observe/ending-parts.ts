@@ -43,7 +43,9 @@ export interface EndingPart {
   readonly share: number;
 }
 
-/** Turns the counts of where requests ended into rows for display. Absent counts get no row. */
+/**
+ * Turns request counts by outcome (served at the edge, blocked and so on) into table rows. Absent counts get no row.
+ */
 export function partsOf(endings: Partial<Endings>): readonly EndingPart[] {
   const all = ENDINGS.reduce((sum, ending) => sum + (endings[ending] ?? 0), 0);
   return ENDINGS.flatMap((ending) => {

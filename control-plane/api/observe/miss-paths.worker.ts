@@ -11,12 +11,12 @@ import type { ControlPorts } from "../ports.worker.ts";
 import { missPathsOf } from "./miss-paths.ts";
 import type { MissPaths } from "./miss-paths-schema.ts";
 
-/** Caches the miss paths of the last requested version, keyed by the deployed configuration. */
+/** Caches the latest result of `missPathsIn`: the shields and origins that a configuration version uses. */
 const latest = new WeakMap<Config, { readonly id: VersionId; readonly paths: MissPaths | undefined }>();
 
 /**
- * Returns where misses go under version `id`; undefined if the hub fails or the version is invalid here. Only the hub
- * of `region` is queried: it has just responded, so nobody waits for a silent hub again.
+ * Returns the shields and origins of configuration version `id`; undefined if the hub fails or the version is invalid
+ * here. To avoid a timeout, pass a `region` whose hub has just responded.
  */
 export async function missPathsIn(
   ports: ControlPorts,

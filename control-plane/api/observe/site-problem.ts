@@ -22,8 +22,8 @@ const WINDOW_MILLIS = 900_000;
  */
 const PROBE = /\.(?!html?\??$)/;
 /**
- * Matches top-level paths that the statistics mask as random-looking, which scanners invent. Masked paths in a folder
- * are more likely products.
+ * Matches a random-looking top-level path, as masked in the statistics. Scanners invent such paths. Random-looking
+ * paths inside a folder are more likely real pages.
  */
 const MADE_UP = new RegExp(`^/${MASK}[^/]*$`);
 
@@ -54,9 +54,7 @@ export const failuresOf = (counted: { readonly errors: number; readonly clientEr
 interface Row extends NonNullable<TopCounts["latest"]> {
   readonly site: string;
   readonly path: string;
-  /**
-   * The URL's requests in the minutes before its latest response. `weight` is that count, reduced for the time since.
-   */
+  /** The number of requests for the URL in the minutes before its latest response. */
   readonly recent: number;
   readonly weight: number;
   readonly failedInRow: number;
@@ -80,8 +78,8 @@ const errorsOf = ({ failedInRow, recent }: Row): number => Math.min(failedInRow,
 const isWorkingPage = ({ hasWorked, content }: Row): boolean => hasWorked && content === "page";
 const failsForAll = ({ status }: Row): boolean => !isRefusal(status);
 /**
- * How many of a URL's recent requests count as failed. All do if the URL is broken, because it would fail its earlier
- * visitors too. A refusal such as 403 counts only once.
+ * How many of a URL's recent requests count as failed. After `REPEATED` errors in a row, even the earlier successes do,
+ * unless the error is a refusal such as 403.
  */
 const failedOf = (row: Row): number =>
   row.weight * (failsForAll(row) && row.failedInRow >= REPEATED ? 1 : Math.min(1, errorsOf(row) / row.recent));
@@ -102,16 +100,13 @@ function withoutOneClient(rows: readonly Row[]): readonly Row[] {
   return rows.map((row) => (excused.has(row) ? { ...row, weight: servedOf(row), failedInRow: 0 } : row));
 }
 
-/**
- * Describes a URL's latest response. Only the cause `no-route` is named: the others merely say why an error was not
- * cached.
- */
+/** Describes a URL's latest response in a sentence. The sentence adds a reason only if no route matched. */
 const describeResponse = ({ site, path, status, cause }: Row): string =>
   `${site}${path} responds with ${status}${cause === "no-route" ? `: ${explainCause(cause).text}` : ""}.`;
 
 /**
- * Returns a host's failing URLs, except those of scanners. If the host has pages, refusals such as 401 count only for
- * pages, not for scripts' calls.
+ * Returns a host's failing URLs, except those that scanners try. On a host with pages, a refusal such as 401 is a
+ * failure only if the URL is a page.
  */
 function failingForVisitors(rows: readonly Row[], hasPages: boolean): Row[] {
   const failing = rows.filter(
@@ -125,7 +120,7 @@ function failingForVisitors(rows: readonly Row[], hasPages: boolean): Row[] {
   return failing.filter((row) => row.status >= 500 || (!MADE_UP.test(row.path) && (row.hasWorked || isVisited(row))));
 }
 
-/** The URLs that fail, the worst first, if they outweigh those that work. */
+/** Returns a host's failing URLs, the worst first. Empty unless most recent requests have failed. */
 function failingMajority(rows: readonly Row[], servedPerListed: number, now: EpochMillis): Row[] {
   const hasPages = rows.some(isWorkingPage);
   // Files are ignored: an error page still loads its files, whose successes would outweigh it.

@@ -14,7 +14,7 @@ import { ROUTES } from "../routes.ts";
 import type { TailEvent } from "./tail.ts";
 import { type FollowPorts, follow, readTailQuery } from "./tail.ts";
 
-/** Timeout for a meter's response. Within that time, the meter may also notify its shards. */
+/** Timeout for polling a meter. It includes the meter's time to tell its shards about a new listener. */
 const TAIL_TIMEOUT_MILLIS = 3_000;
 
 export function mountTail(on: Mount): void {

@@ -32,8 +32,8 @@ export async function trafficInfo(ports: ControlPorts, token: TokenRecord, hours
 }
 
 /**
- * Lists the sites that the configuration names. Aliases' targets come first, because in the local run they include the
- * front door.
+ * Lists the sites that the configuration names. The aliases' targets come first, so that a local run's own address
+ * leads the list.
  */
 function configuredSites({ config: { aliases, routes }, localMode }: ControlPorts): string[] {
   const hosts = [...Object.values(aliases), ...routes.flatMap(({ match }) => match.hosts ?? [])];
