@@ -19,16 +19,13 @@ export const prefetchLineSchema = z
   .discriminatedUnion("kind", [
     z.object({
       kind: z.literal("began"),
-      /**
-       * The number of URLs, including those from sitemaps. Each is fetched in `regions` regions, and this request will
-       * make `visits` of those fetches.
-       */
+      /** The number of URLs to prefetch, including those from sitemaps. */
       urls: count,
       regions: count,
       visits: count,
       /**
-       * How many sitemap entries exceed this request's limits; absent if 0. Sent early, for clients that disconnect
-       * before the `ended` line.
+       * How many sitemap entries exceed this request's limits; absent if 0. The final output line repeats this number,
+       * but a client may disconnect earlier.
        */
       omitted: count.optional(),
     }),
@@ -39,8 +36,8 @@ export const prefetchLineSchema = z
       locations: count,
       omitted: count,
       /**
-       * The host of all the sitemap's URLs, if this deployment does not serve it. Their paths are fetched from the
-       * sitemap's own host instead.
+       * The host in the sitemap's entries, if this deployment does not serve that host. The entries are then fetched
+       * from the host that served the sitemap.
        */
       publicHost: z.string().optional(),
     }),

@@ -12,9 +12,9 @@ export interface PrefetchPart {
   readonly batch: readonly Listed[];
   readonly sitemap?: string | undefined;
   readonly skip?: number | undefined;
-  /** If this part continues a sitemap: how many entries remain. */
+  /** How many sitemap entries remain, if this request resumes a sitemap. */
   readonly locations?: number;
-  /** Set if an earlier response left these URLs unfinished, so they are already counted. */
+  /** Set if an earlier request left these URLs unfinished. The prefetch's total of URLs already includes them. */
   readonly isLeft?: true;
 }
 

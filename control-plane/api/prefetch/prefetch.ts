@@ -105,7 +105,7 @@ function whyNotWarm({
   return reasons.filter(Boolean).join("; ") || undefined;
 }
 
-/** Counts the result of one URL in one region as warm, unstored, passed over or failed. */
+/** Adds one fetch's result to a prefetch's totals, as cached, not stored, skipped or failed. */
 export function countIn(
   ended: { warm: number; unstored: number; passedOver: number; failed: number; bytes: number },
   line: PrefetchLine,
