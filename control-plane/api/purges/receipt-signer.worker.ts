@@ -30,7 +30,7 @@ const LABEL = "meridian receipts v1";
 const PKCS8_PREFIX = Uint8Array.from([48, 46, 2, 1, 0, 48, 5, 6, 3, 43, 101, 112, 4, 34, 4, 32]);
 const encoder = new TextEncoder();
 
-/** The signer for this cluster key. The pair is derived at first use and cached. */
+/** Creates a signer of receipts. Its key pair is derived from `clusterKey` at first use. */
 export function receiptSigner(clusterKey: string): ReceiptSigner {
   let known: Pair | undefined;
   // The pair is cached, not its promise: requests in a Worker must not wait on another request's promise.

@@ -36,8 +36,8 @@ export class TagWarning {
   }
 
   /**
-   * The warnings for these scopes, once `work` (the purge) is done. The meters are queried meanwhile, and awaited only
-   * if the purge takes less than `tagWarningMillis`. Never rejects.
+   * Returns a warning if `scopes` has tags but no response ever had a tag. Gives up on slow meters once the purge
+   * (`work`) is done and `tagWarningMillis` has passed. Never rejects.
    */
   async during(work: Promise<unknown>, scopes: readonly Scope[]): Promise<PurgeWarnings> {
     const isOfOrigin = (scope: Scope): boolean => scope.kind === "tag" && hostOfPagesTag(scope.tag) === undefined;

@@ -20,7 +20,7 @@ type ReadReceipt = (id: string, token: TokenRecord) => Promise<Result<Receipt>>;
 
 export class VisiblePurges {
   readonly #read: ReadReceipt;
-  /** Whether a large purge is visible, by its id and a token's limits. */
+  /** Caches whether a token may see a large purge. The key is the purge's id plus the token's limits. */
   readonly #verdicts = new Map<string, boolean>();
 
   constructor(read: ReadReceipt) {
