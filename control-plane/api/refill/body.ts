@@ -5,8 +5,8 @@ import { LIMITS } from "../../../config/limits.ts";
 import { parseDot } from "../../purge/vector.ts";
 
 /**
- * The maximum number of purges that one refill may name. A client splits its longest list of URLs into 40 purges, or
- * more if the URLs are long.
+ * The maximum number of purges that one refill may name. A client sends 100,000 URLs, its maximum, as 40 or more
+ * purges.
  */
 const REFILLED_PURGES = 100;
 

@@ -28,7 +28,7 @@ export interface RefillVisit {
 export interface RefillChoice {
   /** The purges, oldest first. */
   readonly purges: readonly RefilledPurge[];
-  /** The URLs under which the responses for a URL are stored. */
+  /** Returns the normalized URLs that a purge of `url` invalidates. */
   readonly purgedUrls: (url: string) => readonly string[];
 }
 

@@ -108,8 +108,8 @@ async function refillRegion(ports: ControlPorts, region: RegionId, visits: Refil
 }
 
 /**
- * Distributes the requests among a region's warmers, and returns the results that arrive in time. All regions fetch
- * their URLs in the same order, so they share the shield's fills.
+ * Has a region's Durable Objects fetch the URLs in `queries`, and returns the results that arrive in time. All regions
+ * fetch in the same order, so they share the shield's fills.
  */
 async function warmRegion(
   ports: ControlPorts,

@@ -67,7 +67,10 @@ function skipOfResponse(response: Extract<Warmed, { readonly kind: "answered" }>
   return { reason: "changed", detail: "it varies by a header whose values are not known yet" };
 }
 
-/** Combines the results of two variants of a URL: the worse one, or their sum if both are warm. */
+/**
+ * Combines the refill results of two variants of a URL. Returns the worse result, or adds up the bytes if both variants
+ * are cached.
+ */
 export function joined(one: RefillLine, other: RefillLine): RefillLine {
   if (!isWarm(one)) return one.kind === "skipped" && other.kind !== "skipped" && !isWarm(other) ? other : one;
   if (!isWarm(other)) return other;
@@ -90,7 +93,7 @@ export function withoutQueries(line: RefillLine): RefillLine {
   return line.kind === "failed" ? { ...line, url, detail: line.detail.replace(/\?\S+/g, "?...") } : { ...line, url };
 }
 
-/** Sums a refill's lines as a prefetch would, and adds the list of skipped URLs. */
+/** Adds up a refill's results for each URL and region, and lists the skipped URLs. */
 export function resultOf(lines: readonly RefillLine[]): PrefetchResult {
   const run = new PrefetchRun([]);
   const skipped: NonNullable<PrefetchResult["skipped"]> = [];
