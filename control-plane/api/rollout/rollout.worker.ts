@@ -79,7 +79,10 @@ export function mountRollout(on: Mount): void {
   mount(on, ROUTES.previewVersion, (call) => previewVersion(ports, call));
 }
 
-/** The response to a change that a hub has accepted. The change holds even if no hub responds afterwards. */
+/**
+ * Builds the 202 response after a hub has accepted a new version or a rollback. Succeeds even if no hub responds any
+ * more.
+ */
 async function acceptedResponse(
   ports: ControlPorts,
   accepted: NodeResult<RolloutState>,
