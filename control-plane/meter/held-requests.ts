@@ -13,8 +13,8 @@ const RECENT_MILLIS = 60_000;
  */
 const MIN = { spans: 3, requests: 10 } as const;
 /**
- * How many ten-second records of queued origin requests a meter keeps: a minute for eight origins, or for sixteen
- * without crawlers.
+ * How many ten-second records of queued origin requests a meter keeps. That is a minute for eight origins, with
+ * separate records for crawlers and visitors.
  */
 export const HELD_SPANS = 96;
 
@@ -24,7 +24,7 @@ export interface Held {
   readonly waitMillis: number;
 }
 
-/** An origin with a lasting queue. `visitors` are all clients but crawlers. */
+/** An origin for which requests keep queueing, with separate figures for crawlers and all other clients. */
 export interface HeldOrigin {
   readonly origin: string;
   readonly visitors: Held;
@@ -34,7 +34,7 @@ export interface HeldOrigin {
 const lastMinuteOf = (spans: readonly HeldSpan[], now: EpochMillis): HeldSpan[] =>
   spans.filter(({ at }) => now - at < RECENT_MILLIS);
 
-/** Adds newly reported waits to the records of the last minute. */
+/** Adds newly reported waits in origins' queues to the records in `before`. Drops records older than a minute. */
 export function addHeld(
   before: readonly HeldSpan[],
   { counters }: Pick<Measurements, "counters">,

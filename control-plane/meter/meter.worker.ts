@@ -204,8 +204,8 @@ export class Meter extends NodeObject {
   }
 
   /**
-   * Collects the counts that a shard has made since its batch `last`. A shard that has none, or does not respond, must
-   * send its next batch itself.
+   * Polls a shard for the counts made since its batch `last`. If the shard returns nothing, polling stops until the
+   * shard itself sends a batch.
    */
   async #collect(shard: number, last: PushId): Promise<void> {
     this.#counting.delete(shard);
@@ -237,7 +237,9 @@ export class Meter extends NodeObject {
     return Response.json(ledger.tags);
   }
 
-  /** Removes URLs from the popular ones. The change is stored at once, because an idle meter sets no alarm. */
+  /**
+   * Removes `urls` from the list of popular URLs. Stores the list at once, because an idle meter has no periodic write.
+   */
   async #forget(urls: readonly PopularUrl[]): Promise<Response> {
     (await this.#load()).forget(urls, epochMillis(Date.now()));
     this.#dirty = true;

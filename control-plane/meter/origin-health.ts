@@ -54,7 +54,7 @@ interface History {
 export class OriginHealth {
   readonly #histories = new Map<string, History>();
 
-  /** Adds the counters of a push, which must not have been added before. */
+  /** Updates the origins' health from a batch of counters. Never add a batch twice. */
   add(counters: Measurements["counters"], now: EpochMillis): void {
     for (const [origin, counts] of countsByOrigin(counters)) {
       const history = extended(this.#histories.get(origin), counts, now);
@@ -79,7 +79,10 @@ export class OriginHealth {
   }
 }
 
-/** An origin stays down until it responds, because a quiet site may not contact it again for minutes. */
+/**
+ * Rates an origin as `up`, `errors` or `down`. Time alone does not end `down`, because a quiet site may send no further
+ * request for minutes.
+ */
 function evaluate({ withoutResponse, spans }: History, now: EpochMillis): Health {
   if (withoutResponse >= BAD_REQUESTS) return "down";
   const recent = recentSpans(spans, now);

@@ -20,8 +20,8 @@ const MIN_PAGES = 5;
 const SPAN_MILLIS = 10_000;
 const RECENT_MILLIS = 60_000;
 /**
- * Weight limits for the running mean of page times: `all` pages in total, and `added` for each new batch. So a traffic
- * spike moves the mean slowly.
+ * Weights for the running mean of page load times. The mean counts as at most `all` pages, and each update as at most
+ * `added`. So a traffic spike moves the mean slowly.
  */
 const USUAL_PAGES = { all: 10_000, added: 10 } as const;
 /** If pages have been slow for this long, their time becomes the new usual time. */

@@ -13,7 +13,7 @@ const POPULAR_CHARACTERS = 512 * KiB;
 const HALF_LIFE_MILLIS = 3_600_000;
 /** How often weights are decayed. Doing so iterates over every URL. */
 const AGEING_MILLIS = 60_000;
-/** The weight of one request after a day. A URL with less is forgotten. */
+/** A URL is forgotten once its request count falls below this. Counts halve every hour, so one request lasts a day. */
 const MIN_REQUESTS = 2 ** -24;
 
 /** Popular URLs in storage, with their request counts decayed up to `at`. */

@@ -33,7 +33,7 @@ export class StoredQuarters {
     this.#storage = storage;
   }
 
-  /** Stores a quarter that has ended, and deletes those that the history does not reach any more. */
+  /** Stores a finished 15-minute traffic record, and deletes records older than a day. */
   async add(quarter: Quarter, now: EpochMillis): Promise<void> {
     const countOf = ({ tops }: Traffic): number => Object.keys(tops.paths ?? {}).length;
     let stored = quarterToStore(quarter);
@@ -61,7 +61,7 @@ export class StoredQuarters {
   }
 
   /**
-   * The traffic of the last `hours`, including the current quarter of an hour, `own`. With `hosts`, only their URLs.
+   * Adds up the traffic of the last `hours`. `own` is the current 15-minute record. If given, `hosts` filters the URLs.
    */
   async traffic(
     hours: number,

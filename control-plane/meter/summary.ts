@@ -196,7 +196,10 @@ export interface BreakerNow {
   readonly origin: string;
   readonly shard: number;
   readonly state: (typeof BREAKER_STATES)[number];
-  /** The share of the origin's `maxConcurrent` that is in use; less than 1 while the origin is slower than usual. */
+  /**
+   * The shard's current concurrency limit, as a share of the origin's `maxConcurrent`. Below 1 while the origin is
+   * slower than usual.
+   */
   readonly concurrency: number;
 }
 

@@ -19,8 +19,8 @@ import { METER_LIMITS } from "./limits.ts";
 /** How many requests a meter buffers for `meridian tail`: a second's worth, at about 300 bytes each. */
 export const TAIL_LINES = 1_024;
 /**
- * How many requests a region's edges may report each second for `meridian tail`, and in how many messages. The messages
- * take up to a fifth of a Durable Object's capacity.
+ * How many requests a region's edges together may report each second for `meridian tail`. `TAIL_REPORTS_PER_SECOND`
+ * limits their messages to a fifth of the meter's capacity.
  */
 export const TAIL_LINES_PER_SECOND = 400;
 export const TAIL_REPORTS_PER_SECOND = 200;

@@ -15,7 +15,8 @@ import { metricOf, TIME_BUCKETS } from "../../config/runtime/metrics/metric-cata
  */
 export const METER_SERIES = 4_096;
 /**
- * The share of a meter's series that may be histograms, which are larger. There is one for each tier and each origin.
+ * The share of a meter's series that may be histograms, which are larger. Each tier and each origin needs one
+ * histogram.
  */
 const HISTOGRAM_SHARE = 1 / 32;
 

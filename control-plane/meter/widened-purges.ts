@@ -6,8 +6,8 @@ import { type Measurements, type MeterTotals, parseSeriesKey } from "../../confi
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
 /**
- * How long the warning about widened purges lasts. A site just beyond the capacity folds about every 15 minutes, and
- * its warning must not come and go.
+ * How long the warning about widened purges lasts. A site that slightly overfills its purge sets folds them about every
+ * 15 minutes, and the warning must not flicker.
  */
 const RECENT_MILLIS = 30 * 60_000;
 
