@@ -19,12 +19,12 @@ const PRINTING_COMMANDS = [
 ];
 
 /**
- * Options under which any command counts as one that only prints. `latency --every` never ends by itself, and saves
- * each run before printing it.
+ * With any of these options, a command exits as soon as its output is closed. `--every` is listed because it would
+ * otherwise run forever; its results are already saved.
  */
 const PRINTING_OPTIONS = ["dryRun", "print", "printRecord", "every"];
 
-/** These commands print a secret that cannot be shown again, so they fail without a reader. */
+/** Commands that print a secret only once. They fail if standard output is closed. */
 const SECRET_COMMANDS = ["token create", "token rotate"];
 
 /** Whether a write error means that the pipe is closed or the terminal is gone. */
@@ -51,7 +51,7 @@ export function endWithReader(): void {
   });
 }
 
-/** Lets a command that is about to start finish its work even if its output is closed, unless it only prints. */
+/** Keeps `command` running even if its output is closed. Does nothing for commands that only print. */
 export function protectChanges(command: Command): void {
   const name = wordsOf(command).join(" ");
   const hasPrintingOption = PRINTING_OPTIONS.some((option) => command.getOptionValue(option) !== undefined);

@@ -109,7 +109,9 @@ export const OPTION_GUESSES: Readonly<Record<string, Guesses>> = {
   tail: [["-f --follow --format", "It follows by itself. For JSON: npx meridian tail --json"]],
 };
 
-/** The hint for commander's error about an unknown command or option of `command`, which is empty for the program. */
+/**
+ * Returns a hint for an "unknown command" or "unknown option" error, if there is one. `command` is "" at the top level.
+ */
 export function hintFor(command: string, error: string): string | undefined {
   const [, kind, word = ""] = /^error: unknown (command|option) '([^'=]*)/.exec(error) ?? [];
   if (kind === undefined) return undefined;

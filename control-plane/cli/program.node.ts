@@ -89,7 +89,9 @@ function formatItemList(heading: string, items: string[]): string[] {
   return [...before, ` ${heading}`, ...items, ...after];
 }
 
-/** Whether a command has subcommands and takes no arguments itself, as `latency` does. */
+/**
+ * Whether a command has subcommands and no positional arguments. For example, both `latency` and `latency history` run.
+ */
 const isBothCommandAndGroup = ({ commands, registeredArguments }: Command): boolean =>
   commands.length > 0 && registeredArguments.length === 0;
 

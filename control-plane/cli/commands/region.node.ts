@@ -111,7 +111,7 @@ export interface Replacement {
   readonly generation: number;
   /** The region's settings with `generation` increased by one, which makes a deployment create new shards. */
   readonly settings: ConfigInput["regions"];
-  /** The origins that use this region as their shield. They lose the shield's cache too. */
+  /** The origins that use this region as their shield. Recreating the shards empties their shield's cache. */
   readonly shieldOf: readonly string[];
 }
 

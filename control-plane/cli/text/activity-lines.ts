@@ -48,7 +48,7 @@ export class ActivityLines {
   #shown = 0;
   #omitted = { requests: 0, hits: 0, errors: 0, logs: 0 };
 
-  /** Returns the lines to print for an activity, or none if this second's limit is reached. */
+  /** Returns the lines to print for a request or a log message. Returns none beyond `LINES_IN_A_SECOND`. */
   add(activity: Activity): ActivityLine[] {
     const lines = linesOf(activity);
     if (this.#shown++ < LINES_IN_A_SECOND) return lines;
@@ -58,7 +58,10 @@ export class ActivityLines {
     return [];
   }
 
-  /** Call it once a second. Returns the summary of what that second has left out, if anything. */
+  /**
+   * Returns a line that counts the requests and log messages suppressed since the last call, if any. Call it once a
+   * second.
+   */
   endSecond(): ActivityLine[] {
     const { requests, hits, errors, logs } = this.#omitted;
     this.#shown = 0;

@@ -26,10 +26,10 @@ export function ownColours({ isColorSupported }: Pick<Colours, "isColorSupported
 }
 
 /**
- * Escapes untrusted control characters early, so that the text's width can be measured. Our colours stay marked for
- * `forTerminal`.
+ * Escapes the control characters in `text`, except for colours from `ownColours`, so that its width can be measured.
+ * Printing still needs `forTerminal`.
  */
 export const withOwnColoursOnly = (text: string): string => text.split(MARKED).map(printable).join(MARKED);
 
-/** `text` as it is written: with our colours, and with all other control characters escaped. */
+/** Prepares `text` for printing. Keeps the colours from `ownColours`, and escapes all other control characters. */
 export const forTerminal = (text: string): string => text.split(MARKED).map(printable).join(START);

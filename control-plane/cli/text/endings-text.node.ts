@@ -44,8 +44,8 @@ export function periodText({ at, regions }: Stats): string {
 }
 
 /**
- * Estimates where requests ended, for releases up to 0.22.0. They report only where hits came from, and count coalesced
- * requests as the region's hits.
+ * Estimates how many requests each tier served, from the statistics of releases up to 0.22.0. Those releases count
+ * coalesced requests as the region's hits.
  */
 function earlierEndings({ requests, hitsFrom, coalescedFollowers }: Stats["total"]): Partial<Endings> {
   if (hitsFrom === undefined) return { unknown: requests };

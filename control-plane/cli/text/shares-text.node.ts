@@ -12,11 +12,11 @@ type PerShard = readonly number[];
 /** How a region's cache keys are divided among its shards, as ratios from 0 to 1. */
 export interface ShardShares {
   readonly shares: PerShard;
-  /** Each shard's share of the keys before the last change. Absent while another change is pending. */
+  /** Each shard's share of the keys before the last resharding. Absent while another resharding is pending. */
   readonly sharesBefore?: PerShard;
-  /** Each shard's share of the keys after the pending change. */
+  /** Each shard's share of the keys after the pending resharding, if any. */
   readonly sharesNext?: PerShard;
-  /** The share of keys that the pending or last change moves to another shard. */
+  /** The share of keys that the pending or last resharding moves to another shard. */
   readonly movedShare?: number;
 }
 
@@ -31,7 +31,7 @@ export function sharesOf(
   return { shares, sharesBefore: keyShares(region, before), movedShare: movedShare(region, before, weights) };
 }
 
-/** Formats a table of each shard's share of the keys, and says what share a change moves. */
+/** Formats a table of each shard's share of the keys, and says what share a resharding moves. */
 export function sharesText(all: ShardShares, terminal: Terminal): string {
   const { shares, sharesBefore, sharesNext, movedShare: moved } = all;
   const named = { BEFORE: sharesBefore, "SHARE OF KEYS": shares, NEXT: sharesNext };

@@ -82,7 +82,7 @@ export function wrapProse(line: string, columns: number): string[] {
   return [...lines, current];
 }
 
-/** Splits at each space outside a phrase. Colours contain no spaces, so the plain line has the same spaces in order. */
+/** Splits a line at its spaces, but keeps each match of `PHRASE`, such as a command, in one piece. */
 function wordsOf(line: string): string[] {
   const plain = line.replace(COLOUR, "");
   const gaps = plain.replace(PHRASE, (phrase) => phrase.replaceAll(" ", "\n")).match(/[ \n]/g) ?? [];
