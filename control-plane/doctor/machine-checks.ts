@@ -5,7 +5,7 @@ import type { Bytes } from "../../config/runtime/units.ts";
 import { regionsThatFit } from "../local/prepare/region-count.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
 
-/** The tools that only a clone of Meridian needs, for its scripts and tests. */
+/** The state of the development tools in a git clone of Meridian. */
 export interface CloneInfo {
   /** npm's version; undefined if npm does not run. */
   readonly npm: string | undefined;

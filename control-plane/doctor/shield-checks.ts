@@ -16,7 +16,7 @@ export type ShieldInfo =
 
 type Timed = Extract<RegionTimes, { readonly status: number }>;
 
-/** Regions with this round trip between them are on different continents, wherever the platform starts their objects. */
+/** Two regions with at least this round-trip time between them are certainly on different continents. */
 const FAR_APART_MILLIS = 100;
 
 const AGAIN = "Run npx meridian doctor later. It requests the origin's checkPath, which should be a fast page";

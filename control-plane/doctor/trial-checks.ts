@@ -15,8 +15,8 @@ export const isOpenQuestion = ({ check }: CheckResult): boolean =>
 const accountOf = (url: string): string | undefined => /^https:\/\/[\w-]+\.([\w-]+)\.workers\.dev$/.exec(url)?.[1];
 
 /**
- * The trial's site, but only if it is in the same account as the control API, because it will receive cookies and
- * passwords.
+ * Returns a trial's site address; undefined unless the site is in the same Cloudflare account as `api`. The doctor
+ * sends cookies and passwords to this address.
  */
 export function siteOfTrial({ site }: Trial, api: string): string | undefined {
   const account = accountOf(new URL(api).origin);

@@ -173,8 +173,8 @@ function corsDifference(observed: ObservedUrl): CheckResult | undefined {
 const bodyOf: Aspect = ({ body }) => body;
 
 /**
- * Reports two visitors who get different bodies directly, but the same one through Meridian. Random words are not
- * masked here: a token that is constant for one visitor must not be shared.
+ * Reports two visitors who get different bodies from the origin, but the same body through Meridian. Bodies are
+ * compared exactly, because even a visitor's random token must not be shared.
  */
 function sharedContent(observed: ObservedUrl): CheckResult | undefined {
   const [first, second] = observed.direct.map((visits) => stableValue(visits, bodyOf));
@@ -185,8 +185,8 @@ function sharedContent(observed: ObservedUrl): CheckResult | undefined {
 }
 
 /**
- * For each visitor, the words that stay constant in the origin's bodies after the first visit. Undefined if a body is
- * too large or changes too much.
+ * Returns each test visitor's expected content: the words that the origin repeats in every response but the first. An
+ * entry is undefined if a body is too large or changes too much.
  */
 export function contentPatterns(observed: ObservedUrl): (TextPattern | undefined)[] {
   const { direct, through } = observed;

@@ -13,7 +13,10 @@ import type { VisitPorts } from "./visits.ts";
 
 const CHECK = "site forms";
 
-/** At most one finding for each origin that the guests have reached directly. Each origin gets up to four GETs. */
+/**
+ * Checks whether each origin would refuse logins and forms because of their `Origin` header. Sends up to four GETs to
+ * each.
+ */
 export async function checkForms(urls: readonly ObservedUrl[], get: VisitPorts["get"]): Promise<CheckResult[]> {
   const reached = urls.filter(({ direct }) => direct.flat().length > 0);
   const results: CheckResult[] = [];
@@ -54,8 +57,8 @@ async function checkLibrary(page: ObservedUrl, fetchFromServer: FetchFromServer)
 }
 
 /**
- * Looks in the origin's direct responses for signs that it expects the public name in `Origin`. An origin that mentions
- * that name without receiving it in `Host` must be configured with it.
+ * Reports an origin that seems to expect the site's public name in `Origin`, but gets another name. The evidence is a
+ * response that mentions the public name although `Host` lacked it.
  */
 function checkResponses(page: ObservedUrl, responses: readonly SeenResponse[]): CheckResult[] {
   const [sent, { origin: site, host, hostname }] = [sentOrigin(page), page.url];

@@ -91,8 +91,8 @@ function isDueToChanges(cause: string, observed: ObservedUrl): boolean {
 }
 
 /**
- * Whether both guests' last requests were hits. A miss of the second guest is excused if the body differs between equal
- * requests.
+ * Whether the doctor's two test visitors both got a hit on their last request. The second visitor may miss if the body
+ * changes on every request, which defeats cookie comparisons.
  */
 export function hasHits(observed: ObservedUrl): boolean {
   return observed.through.every((visits, visitor) => {
@@ -148,6 +148,6 @@ export function missesOf(observed: ObservedUrl, advice: readonly Advice[]): Chec
   return isUnnoticed && isCached && !hasAdvice("cookie") ? [note] : results;
 }
 
-/** A response's status, media type and redirect target, in which a fill must match a visitor's own response. */
+/** Returns a response's status, media type and redirect target as one string, for comparing responses. */
 export const outlineOf: Aspect = (response) =>
   `${response.status} ${mediaTypeOf(response)} ${response.headers.location?.replace(/\?.*/, "")}`;

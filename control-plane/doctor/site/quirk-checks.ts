@@ -59,7 +59,7 @@ const takesMarkdown = ({ match }: Route): boolean => /markdown/i.test(JSON.strin
 /** Causes of misses that only a cacheable response has. */
 const OF_CACHEABLE: readonly string[] = ["compared", "fill-differs"];
 
-/** Whether Meridian tries to serve one response for all values of a header that the origin would get. */
+/** Whether Meridian would serve the same cached response regardless of the request header `header`. */
 function isSharedAcross(header: string, { observed: { plan, through } }: Sample): boolean {
   const { variantHeaders, key, actions } = plan.route;
   const settled = [...variantHeaders, ...key.headers, ...(actions?.request?.remove ?? [])];

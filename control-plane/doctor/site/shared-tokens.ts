@@ -9,7 +9,7 @@ import { privateHeaders } from "./header-advice.ts";
 import { missCauseOf } from "./misses.ts";
 import type { ObservedUrl } from "./observation.ts";
 
-/** A warning if the guests get different tokens from the origin, and one of them gets a cached token. */
+/** Warns if a cached page has a form token, such as a CSRF token, that the origin makes for each visitor. */
 export function sharedTokens(observed: ObservedUrl): CheckResult[] {
   const [first, second] = observed.direct.map((visits) => visits.at(-1));
   const isCached = observed.through.flat().some((one) => missCauseOf(one) === undefined && hasFormToken(htmlOf(one)));

@@ -131,9 +131,7 @@ function admittedCountry(plan: UrlPlan | undefined): string | undefined {
   return rules.flatMap(({ allow }) => allow?.countries ?? []).find((code) => code !== "XX" && isAdmitted(code));
 }
 
-/**
- * Requests the pages again as a logged-in user. `isKnown` says whether an origin is also configured on this machine.
- */
+/** Requests the pages again as a logged-in user. The `cookies` go only to origins that `isKnown` accepts. */
 async function loginInfo(
   cookies: readonly string[],
   ofGuests: readonly [ObservedUrl, ...ObservedUrl[]],

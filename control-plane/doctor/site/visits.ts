@@ -91,8 +91,8 @@ const VARIATIONS: readonly (readonly [header: string, value?: string])[] = [
 ];
 
 /**
- * Requests a URL as two guests. If Meridian's response differs or cannot be shared, further requests find out which
- * header the origin reads.
+ * Requests a URL as two guests, directly and through Meridian. If the results suggest that the origin reads a request
+ * header, further requests vary one header at a time.
  */
 export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, ports: VisitPorts): Promise<ObservedUrl> {
   const { observed, play } = visitsTo(step, guests, ports);
