@@ -15,8 +15,8 @@ const OTHER_CITIES = `CA Montreal, CN Beijing, DE Frankfurt, DE Hamburg, DE Muni
   US Boston, US Dallas, US Miami, US San Francisco, US San Jose, US Seattle, US Washington, ZA Cape Town`;
 
 /**
- * Coordinates of cities whose best region or shield differs from their country's, among all regions or those that
- * `init` configures. Most are from `zone.tab` of the tz database.
+ * Coordinates of cities for which the country alone could select the wrong region or shield. Most are from `zone.tab`
+ * of the tz database.
  */
 const CITY_POINTS = `Abidjan 5.3,-4; Adak 51.9,-176.7; Anadyr 64.8,177.5; Anchorage 61.2,-149.9; Aqtobe 50.3,57.2;
   Atyrau 47.1,51.9; Barnaul 53.4,83.8; Berlin 52.5,13.4; Beulah 47.3,-101.8; Boise 43.6,-116.2; Calcutta 22.5,88.4;
