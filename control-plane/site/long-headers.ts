@@ -9,8 +9,11 @@ import { KiB } from "../../config/runtime/units.ts";
  */
 export const DIRECT_HEADER_BYTES = 96 * KiB;
 
-/** The limit for responses through Meridian, which adds headers to the origin's. */
+/** The maximum header size of a response through Meridian, which adds headers to the origin's. */
 export const DELIVERED_HEADER_BYTES = 160 * KiB;
 
-/** Options for undici's clients. Over HTTP/2 they refuse a header of 95 kB, or 200 short ones, under any limit. */
+/**
+ * Options that let undici's clients read long headers. HTTP/2 is off, because there undici refuses a 95 kB header, or
+ * 200 short headers, whatever `maxHeaderSize` is.
+ */
 export const LONG_HEADERS = { maxHeaderSize: DELIVERED_HEADER_BYTES, allowH2: false } as const;

@@ -16,7 +16,7 @@ export interface OriginAddress {
 /** A URL's host name as sockets take it: the brackets around an IPv6 address belong to the URL. */
 export const socketHost = (hostname: string): string => hostname.replace(/^\[|\]$/g, "");
 
-/** A check of certificates that accepts one for the name in an origin's `url`, besides one for the server name. */
+/** Creates a TLS check that accepts a certificate for either `hostname` or the connection's server name. */
 export const alsoAccepting =
   (hostname: string): typeof checkServerIdentity =>
   (name, certificate) =>

@@ -64,7 +64,7 @@ export function linksOfPage(page: SeenResponse, pageUrl: URL): PageLink[] {
   });
 }
 
-/** Whether markup or text marks an element as an action. An icon's words are in `title` or `aria-label`. */
+/** Whether an element looks as if using it changes something, such as a form or a "Log out" link. */
 function isCommand({ name, attributes, label }: PageElement): boolean {
   if (name !== "a") return name === "form";
   const { rel = "", onclick = "", title = "", "aria-label": spoken = "" } = attributes;

@@ -8,7 +8,7 @@ import { DESKTOP_AGENT, PHONE_AGENT } from "./agents.ts";
 import { htmlOf, isThrottled, mediaTypeOf, pathOnly, type SeenResponse, variesBy } from "./response.ts";
 import { wordsOf } from "./stable-text.ts";
 
-/** A command begins no further request for quirks after this time. */
+/** How long `init` and `doctor` keep sending requests to test an origin for flaws such as missing compression. */
 export const QUIRKS_MILLIS = 20_000;
 /** The maximum number of responses tested for each quirk. */
 const SAMPLES = 4;
@@ -18,7 +18,9 @@ const COMPRESSED_CHARACTERS = 1 * KiB;
 /** A response of the origin to a guest. */
 export type QuirkSample = SeenResponse & { readonly path: string };
 
-/** Repeats a sample's request with these headers changed. Undefined if there is no response. */
+/**
+ * Repeats the request that produced the response `sample`, with `headers` changed. Undefined if there is no response.
+ */
 export type Repeat<Sample> = (
   sample: Sample,
   headers: Readonly<Record<string, string>>,

@@ -43,7 +43,10 @@ export function patternOf([first, ...others]: readonly (readonly string[])[]): T
   return first.map((word, index) => (others.every((other) => other[index] === word) ? word : undefined));
 }
 
-/** A few words of both texts from their first difference on; undefined if the words match the pattern. */
+/**
+ * Compares `words` with the expected `pattern`. Returns an excerpt of each at the first difference; undefined if they
+ * match.
+ */
 export function departureFrom(
   pattern: TextPattern,
   words: readonly string[],

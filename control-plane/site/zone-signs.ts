@@ -20,12 +20,12 @@ export const isFromZoneCache = ({ headers }: Head): boolean =>
 /** Whether Cloudflare has responded with a challenge, instead of the server. */
 export const isChallenged = ({ headers }: Head): boolean => isChallenge((name) => headers[name]);
 
-/** The default Browser Cache TTL. It replaces a shorter lifetime, or none. Other values look like a server's own. */
+/** Matches Cloudflare's default Browser Cache TTL, which replaces a shorter or missing `max-age`. */
 const FOUR_HOURS = /^\s*max-age=14400\s*$/i;
 
 const directivesOf = ({ headers }: Head): string[] => headers["cache-control"]?.split(",") ?? [];
 
-/** Whether a response's `max-age` is probably the zone's. */
+/** Whether Cloudflare's Browser Cache TTL has probably set a response's `max-age`. */
 const hasBrowserTtl = (response: Head): boolean =>
   isFromZoneCache(response) && directivesOf(response).some((directive) => FOUR_HOURS.test(directive));
 
