@@ -29,17 +29,14 @@ export interface Advice {
    * this reason.
    */
   readonly share: number;
-  /**
-   * Set if the real gain may be lower than `share`, for example because logged-in visitors were counted as guests, or
-   * the owner has yet to confirm cookies.
-   */
+  /** Set if the real gain may be lower than `share`, for example because logged-in visitors were counted as guests. */
   readonly isUpperBound?: boolean | undefined;
   /**
-   * Set if the advice keeps visitors whose cookie changes a page from getting the shared one. Such advice gains no
-   * hits, and is listed first.
+   * Set if the advice stops visitors from wrongly getting the shared page when their cookie should change it. Such
+   * advice gains no hits, and is listed first.
    */
   readonly preventsWrongPages?: boolean | undefined;
-  /** Set if the advice refreshes cached pages after an edit, instead of gaining hits. */
+  /** Set if the advice is about keeping cached pages up to date after an edit. Such advice gains no hits. */
   readonly renewsPages?: boolean | undefined;
   /** The risk of following the advice. */
   readonly price?: string | undefined;

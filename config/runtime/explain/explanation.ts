@@ -75,7 +75,9 @@ export interface StoredVariant {
   /** The remaining freshness. If negative, how long the response has been stale. */
   readonly freshSeconds: number;
   readonly tags: readonly string[];
-  /** Purges that match the response, the latest first. Only those that are not `known` affect it. */
+  /**
+   * The purges that match the response, the latest first. Purges that were known when its fetch began have no effect.
+   */
   readonly purges: readonly MatchingPurge[];
 }
 
@@ -109,7 +111,7 @@ export interface LiveRegion {
 
 /** Which cookies and headers change a URL's response, according to comparisons. Cookies are listed as `name=`. */
 export interface LearnedTraits {
-  /** Cookies and headers whose senders still get the shared response. */
+  /** The cookies and headers that do not change the response. Visitors who send them get the shared response. */
   readonly harmless: readonly string[];
   /** Traits with which a visitor got a different response from the origin. */
   readonly suspect: readonly string[];
@@ -121,7 +123,10 @@ export interface LearnedTraits {
 export const NOT_COPIED_BECAUSE = ["uncached", "route", "residency", "private", "cut-off", "large", "changed"] as const;
 export type NotCopied = (typeof NOT_COPIED_BECAUSE)[number];
 
-/** What the client's data centre does with a response. Without `live`, only the request and its route are evaluated. */
+/**
+ * Whether the client's data centre keeps a copy of a response. Stored responses are considered only if
+ * `ExplainQuery.live` is set.
+ */
 export interface EdgeTier {
   readonly copies: boolean;
   readonly because?: NotCopied;
