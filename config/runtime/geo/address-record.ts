@@ -16,7 +16,7 @@ export interface AddressRecord {
   readonly timezone?: string;
 }
 
-/** Reads one record; empty if it contains nothing known. */
+/** Extracts the place from an IP address's record in a MaxMind-format database. Unrecognized fields are ignored. */
 export function readAddressRecord(record: unknown): AddressRecord {
   const top = objectOf(record);
   // The country where the address is used takes precedence over the country of registration, which may be the

@@ -57,7 +57,7 @@ export function dataCentres(): ReadonlyMap<string, DataCentre> {
   return read;
 }
 
-/** The regions of the table's last six columns. */
+/** The regions for which `TABLE` lists times, in the order of its columns. */
 const TIMED = ["wnam", "enam", "weur", "eeur", "apac", "oc"] as const satisfies readonly RegionId[];
 
 /**

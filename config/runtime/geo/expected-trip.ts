@@ -17,7 +17,10 @@ export interface Trip {
   readonly source: TripSource;
 }
 
-/** How many round trips it takes to create an object in a distant region, according to the published times. */
+/**
+ * Creating a Durable Object in a distant region takes about this many round trips, judging by the times in
+ * data-centres.ts.
+ */
 const TRIPS_OF_PUBLISHED_TIME = 3;
 
 /**

@@ -91,8 +91,8 @@ class NetworkSet {
 export type { NetworkSet };
 
 /**
- * The `NetworkSet` for a list in the configuration. It is built once for each list, so all routes share the set for the
- * site's list. The purity annotation keeps it out of the dashboard's bundle.
+ * Returns the `NetworkSet` for a configured list of networks, built once per list. The purity annotation lets the
+ * dashboard's bundle omit this function.
  */
 export const networkSet: (networks: readonly string[]) => NetworkSet = /* @__PURE__ */ memoizedFor(
   (networks) => new NetworkSet(networks),
