@@ -7,7 +7,10 @@
 import type { ReadableHeaders } from "./sign-of-cache.ts";
 import { tagsIn } from "./tag-headers.ts";
 
-/** Tags or a TTL that Cloudflare would hide from a deployed Meridian. `example` is a tag, or the header's value. */
+/**
+ * An origin's header with tags or a TTL, which Cloudflare would hide from a deployed Meridian. `example` is an affected
+ * tag, or the header's value.
+ */
 export interface HeaderLoss {
   readonly kind: "tags" | "lifetime";
   readonly example: string;
@@ -29,7 +32,7 @@ export function lostHeaders(responses: readonly ReadableHeaders[]): readonly Hea
   });
 }
 
-/** A tag that is in `Cache-Tag` and in no other header. Purges ignore case. */
+/** Finds a tag that appears only in `Cache-Tag`. Tags are compared ignoring case, as in purges. */
 function lostTag(headers: ReadableHeaders): string | undefined {
   if (headers.get("cache-tag") === undefined) return undefined;
   const arriving = tagsIn({ get: (name) => (name === "cache-tag" ? undefined : headers.get(name)) });

@@ -9,7 +9,10 @@ const RUN_LENGTH_BLOCK = 1;
 /** The size of the longest field of a frame whose value is read. */
 const NUMBER_BYTES = 4;
 
-/** Yields the length of each field of a frame, and receives the field's first bytes as a little-endian number. */
+/**
+ * A generator that steps through a zstd frame, yielding each field's length. The caller passes back the field's first
+ * bytes as a little-endian number.
+ */
 type Layout = Generator<number, undefined, number>;
 
 function* layoutOfFrame(): Layout {
