@@ -8,14 +8,20 @@ import { hash32 } from "../hash.ts";
 const ADDRESS_BITS = 16;
 const AGENT_BITS = 14;
 
-/** A set of clients as a bit mask. Nodes exchange and store the sets, so the bits must keep their meaning. */
+/**
+ * A rough set of visitors: each sets one bit for its hashed IP address, and one for its hashed User-Agent. Nodes
+ * exchange and store sets, so the bits must keep their meaning.
+ */
 export type ClientSet = number;
 
 /** A `ClientSet` with just this client. */
 export const clientSetOf = (address = "", agent = ""): ClientSet =>
   (1 << (hash32(clientNetwork(address)) % ADDRESS_BITS)) | (1 << (ADDRESS_BITS + (hash32(agent) % AGENT_BITS)));
 
-/** Keeps only a set's address bits, because a robot may change its User-Agent with each request. */
+/**
+ * Reduces a set of clients to their IP addresses. User-Agents are dropped, because a robot may send a new one with each
+ * request.
+ */
 export const addressesIn = (clients: ClientSet): ClientSet => clients % 2 ** ADDRESS_BITS;
 
 export const hasOneAddress = (clients: ClientSet): boolean => Number.isInteger(Math.log2(addressesIn(clients)));

@@ -28,8 +28,8 @@ import { mergeTops, type Tops, takeTops } from "./tops.ts";
 import { RecentResponses, type TracedResponse } from "./traced-response.ts";
 
 /**
- * How many records of responses an edge buffers for the meter, for each of 5xx, 4xx and others. Together they take 20
- * KB.
+ * An edge buffers this many records of 5xx responses for the meter. The same limit applies to 4xx, and to all other
+ * responses: 20 KB in total.
  */
 export const MAX_PENDING_RESPONSES = 16;
 /** The longest value of a label. Names in the configuration are shorter. */
@@ -37,20 +37,20 @@ export const METRIC_LABEL_CHARACTERS = 64;
 /** The maximum number of series in one message to a meter: enough for the routes and outcomes of nine regions. */
 export const MAX_PUSHED_SERIES = 1_024;
 /**
- * For how many edges a shard's isolate remembers the last message's sequence number, to detect repeats. The least
- * recent is forgotten first.
+ * The most edges that a shard's isolate tracks in order to detect duplicate messages of counts. The edge that has been
+ * silent longest is forgotten first.
  */
 const TRACKED_SOURCES = 4_096;
 /** Limits on the popular URLs that an isolate buffers. All fit into one message to a meter. */
 const PENDING_POPULAR = { urls: 1_000, characters: 96 * KiB };
 /**
- * A message of counts may carry this many characters of popular URLs for each series that it has room for. With twelve
- * series, the longest URL fits.
+ * Limits the popular URLs in a message of counts, in characters: this number times the message's limit of series. At
+ * twelve series, the longest URL fits.
  */
 const POPULAR_CHARACTERS_PER_SERIES = 200;
 /**
- * A message of counts may carry this many countries for each series that it has room for. An edge's twelve series give
- * 48 countries (3 KB), more than it usually sees in a second.
+ * Limits the countries in a message of counts: this number times the message's limit of series. An edge may send twelve
+ * series, and so 48 countries (3 KB), usually enough for a second's traffic.
  */
 const COUNTRIES_PER_SERIES = 4;
 
@@ -93,7 +93,10 @@ export interface MeterPush extends PushId {
   readonly shard?: number;
 }
 
-/** Merges a message's `deltas` and `newerDeltas`. */
+/**
+ * Returns all measurements in a message, including the series that are sent separately because older meters do not know
+ * them.
+ */
 export function deltasOf({ deltas, newerDeltas }: MeterPush): Measurements {
   if (newerDeltas === undefined) return deltas;
   return {
@@ -126,7 +129,7 @@ export interface MeterSample {
   /** Cacheable requests, and the hits among them. */
   readonly cacheable: number;
   readonly hits: number;
-  /** Requests that got 5xx, ours or the origin's, without visitors who wait in a waiting room. */
+  /** Requests that got a 5xx from Meridian or the origin. A waiting room's responses are not counted. */
   readonly errors: number;
   readonly clientBytes: number;
   readonly originRequests: number;
@@ -213,7 +216,10 @@ export interface MeterTotals {
   readonly widenedAt?: EpochMillis;
 }
 
-/** The key of a series. Characters that would break it or the exposition become `_`; long values are truncated. */
+/**
+ * Builds the key of a series. In label values, characters that are unsafe in a key or in Prometheus's format become
+ * `_`. Long values are truncated.
+ */
 export function seriesKey(name: MetricName, labels: Readonly<Partial<Record<Label, string>>>): SeriesKey {
   let key: SeriesKey = name;
   for (const label of metricOf(name).labels) key += `|${labelValue(label, labels[label] ?? "")}`;
@@ -312,10 +318,10 @@ export class Counters {
   }
 
   /**
-   * Returns the next message of counts (a *push*) for `to`; confirm its delivery with `acknowledge`. An unacknowledged
-   * push is repeated unchanged. A new push has at most `max` series, and `max / 3` responses and names per list of
-   * `tops`. Returns undefined if there is nothing to send, or if an unacknowledged push went to another recipient,
-   * which alone can recognize a repeat.
+   * Returns the next message of counts for `to`, or undefined if there is nothing to send. The same message is returned
+   * until `acknowledge` confirms it. Meanwhile other recipients get undefined, because they could not detect a
+   * duplicate. A message has at most `max` series. Its `responses`, and each list in its `tops`, are limited to `max /
+   * 3`.
    */
   takeDeltas(to: Recipient = "meter", max: number = MAX_PUSHED_SERIES + 1): MeterPush | undefined {
     if (this.#unacknowledged !== undefined)
@@ -353,7 +359,10 @@ export class Counters {
     return push;
   }
 
-  /** The recipient of the message that awaits acknowledgement. Until then, no other recipient gets counts. */
+  /**
+   * The recipient that has yet to acknowledge its last message of counts, if any. Meanwhile, no other recipient gets
+   * counts.
+   */
   get recipient(): Recipient | undefined {
     return this.#unacknowledged?.to;
   }
@@ -366,8 +375,8 @@ export class Counters {
   }
 
   /**
-   * Adds the counts in an edge's message, unless it is a repeat. The sequence numbers that detect repeats are lost with
-   * the isolate, like the counts.
+   * Adds the counts in an edge's message, unless its sequence number shows a duplicate. Those numbers are kept only in
+   * memory, like the counts.
    */
   add(push: MeterPush): void {
     const { source, sequence, tops = {}, countries = {}, popular = [], responses = [] } = push;

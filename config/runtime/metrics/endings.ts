@@ -20,8 +20,9 @@ export type Ending = (typeof ENDINGS)[number];
 export type Endings = Readonly<Record<Ending, number>>;
 
 /**
- * Requests by where they ended, as a meter adds them up; zeros are left out. `coalescedAtShield` counts the requests
- * that joined a fetch at the shield. `origin` includes them too, because edges report them separately, perhaps later.
+ * Numbers of requests by where they ended, as a meter adds them up; zeros are left out. A request that joined a fetch
+ * at the shield counts under both `origin` and `coalescedAtShield`. The two counts may arrive at different times, so
+ * `endingsOf` subtracts later.
  */
 export type EndingCounts = Readonly<Partial<Record<Exclude<Ending, "unknown"> | "coalescedAtShield", number>>>;
 

@@ -3,9 +3,11 @@
 // they concern.
 
 /**
- * The reasons why a TTL may be unsafe for a URL. `write`: a guest wrote to it (`create` up to release 0.15).
- * `member-write`: a logged-in visitor wrote to it, or it has a personal name such as `/cart`. `editor`: the page sent a
- * PUT, PATCH or DELETE. `denial`, `redirect`: the URL turned a visitor away.
+ * The reasons why a TTL may be unsafe for a URL.
+ * - `write`: a guest wrote to the URL. Releases up to 0.15 report `create` instead.
+ * - `member-write`: a logged-in visitor wrote to it, or it has a personal name such as `/cart`.
+ * - `editor`: a script on the page sent a PUT, PATCH or DELETE.
+ * - `denial`, `redirect`: the URL turned a visitor away.
  */
 export const HAZARD_KINDS = ["write", "create", "member-write", "editor", "denial", "redirect"] as const;
 

@@ -19,7 +19,7 @@ export const excludedIn = ({ blocked = 0, redirected = 0 }: EndingCounts = {}): 
 export const isExcluded = (answered: { readonly by: string; readonly outcome: string } | undefined): boolean =>
   answered !== undefined && excludedIn({ [endingOf(answered.by, answered.outcome)]: 1 }) > 0;
 
-/** `{ excluded }`, or `{}` for 0. */
+/** Wraps the number of requests that the hit ratio excludes, for spreading into an object. Zero gives `{}`. */
 export const excludedMember = (excluded = 0): { readonly excluded?: number } => (excluded > 0 ? { excluded } : {});
 
 /**

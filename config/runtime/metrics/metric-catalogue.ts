@@ -90,8 +90,8 @@ export const HIT_OUTCOMES: ReadonlySet<string> = new Set(["hit", "stale", "colla
 export const BREAKER_STATES = ["closed", "half-open", "open"] as const;
 
 /**
- * The `shard` label in `meridian_origin_breaker_state` which shows that some edge or shard has opened its circuit
- * breaker. Its series exists only during an outage.
+ * A special value for the `shard` label of `meridian_origin_breaker_state`. It means that some edge or shard has opened
+ * its circuit breaker, and appears only during an outage.
  */
 export const ANY_BREAKER = "any";
 

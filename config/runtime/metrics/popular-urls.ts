@@ -43,7 +43,7 @@ export interface PopularUrl {
 
 export interface PopularLimits {
   readonly urls: number;
-  /** The maximum length of the table's JSON. */
+  /** The maximum total length of all popular URLs' entries, as JSON. */
   readonly characters: number;
 }
 

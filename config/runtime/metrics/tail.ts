@@ -44,7 +44,7 @@ export interface TailFilter {
   readonly outcome?: readonly string[];
   /** Hosts; `*.shop.example` for subdomains. A host without a port matches every port. */
   readonly host?: readonly string[];
-  /** The beginning of the path, with its query. */
+  /** Matches requests whose path and query start with this text. */
   readonly path?: string;
 }
 

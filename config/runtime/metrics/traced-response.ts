@@ -56,7 +56,7 @@ export class RecentResponses {
     if (list !== undefined && list.responses.push(response) > list.max) list.responses.shift();
   }
 
-  /** Removes and returns up to `max` responses, emptying each kind's list before the next. */
+  /** Removes and returns up to `max` responses. In a `byStatus` store, 5xx come first, then 4xx. */
   take(max: number): TracedResponse[] {
     const taken: TracedResponse[] = [];
     for (const { responses } of this.#lists) taken.push(...responses.splice(0, max - taken.length));
