@@ -41,7 +41,10 @@ export interface VersionContent {
    * last changed. The rules of all other routes count as changed in this version.
    */
   readonly kept: Readonly<Record<string, VersionId>>;
-  /** The names of the bypass routes whose URLs no version since the deployment has cached. If absent, none is known. */
+  /**
+   * The names of the bypass routes that cannot have cached responses: their URLs have not been cached since the
+   * deployment. If absent, none is known.
+   */
   readonly neverCached?: readonly string[];
 }
 

@@ -42,7 +42,7 @@ export interface WarmOrder {
 
 export type Warmed =
   /**
-   * The URL got a response. Unless `content` is set, the body was read to its end. `stored` is absent if another
+   * Warming got a response. Its body is in `content`, or else has been read completely. `stored` is absent if another
    * request's fill decides whether the response is stored.
    */
   | {
@@ -58,8 +58,8 @@ export type Warmed =
       /** Set if the `WarmQuery` named no country, but visitors from a known country get a different cached response. */
       readonly lacksCountry?: true;
       /**
-       * Set if the response varies by a header that the query's `variant` does not cover, so visitors need another
-       * variant.
+       * Set if the response varies by a header that is missing from `WarmQuery.variant`. Visitors may then miss the
+       * warmed response.
        */
       readonly variesMore?: true;
       /** The absolute target, if the response is a redirect. */
