@@ -50,10 +50,9 @@ export function sharesOf(memoryMiB: number): MemoryShares {
 }
 
 /**
- * The bytes that the shards' hashes of folded purges borrow from the share for stored responses. The hashes count
- * twice, because the region's hub may keep its own in the same isolate. Stored responses keep at least what the
- * smallest `memoryMiB` gives them, so the largest response still fits. A full table of hashes therefore exceeds a
- * budget below 61 MiB, by up to 8 MiB.
+ * How many bytes are taken from the memory for stored responses to hold the hashes of folded purges. The shards'
+ * `hashes` count twice, because a hub in the same isolate may have its own. Stored responses always keep enough room
+ * for the largest response. So with `memoryMiB` below 61, the hashes can exceed the budget by up to 8 MiB.
  */
 export const lentToHashes = ({ entries }: MemoryShares, hashes: Bytes): Bytes =>
   bytes(Math.min(2 * hashes, entries - MIN_ENTRY_SHARE));

@@ -79,8 +79,8 @@ export const PLAN_LIMITS: Readonly<Record<PlanLimit, { readonly finding: string;
 export const explainLimit = (limit: PlanLimit): string => `${PLAN_LIMITS[limit].finding}. ${PLAN_LIMITS[limit].advice}`;
 
 /**
- * A hint for a site on workers.dev that gets no hits: it may have used up a limit of the Free plan. Visitors' responses
- * do not reveal a limit of Durable Objects.
+ * Returns a hint for a site on workers.dev that gets no hits: a daily limit of the Free plan may be used up. The hint
+ * suggests a purge, whose error would name the limit.
  */
 export const hintsWithoutHits = (url: string): string[] =>
   /^https?:\/\/[^/]+\.workers\.dev(?:\/|$)/.test(url)
