@@ -19,8 +19,9 @@ interface PendingTimer {
 }
 
 /**
- * One request's clock, which its pending timers do not hold back. No other request may use it, because only the request
- * that started a timer can clear it.
+ * The clock and timers of one request. Cloudflare's clock stops while a timer is overdue, so this class clears overdue
+ * timers before it returns the time. Requests must not share an instance, because a request can clear only its own
+ * timers.
  */
 export class RequestClock {
   readonly #ports: RequestClockPorts;

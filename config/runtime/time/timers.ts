@@ -25,18 +25,20 @@ import { type EpochMillis, type Millis, millis } from "../units.ts";
 export type After = (delay: Millis, act: () => void) => () => void;
 
 /**
- * Delays longer than this *tick* end at a multiple of it, so that they share native timers. After each request to
- * another node the object stays billed until the next tick: `npm run cost` shows how much that is.
+ * The granularity of a Durable Object's timers. Longer delays are rounded up to end at a multiple of this *tick*, so
+ * that they share native timers. After calling another node, a Durable Object stays billed until the next tick (`npm
+ * run cost`).
  */
 export const TICK_MILLIS = millis(20);
 
 export interface TimerPorts {
-  /** The platform's clock. It stops at the due time of an overdue native timer. */
+  /** Reads the platform's clock. While a native timer is overdue, the clock stays at that timer's due time. */
   now(): EpochMillis;
   /** Starts a native timer. */
   start(delay: Millis, fire: () => void): void;
   /**
-   * Calls `act` soon, in a new event outside any timer's callback. A microtask would still belong to the timer's event.
+   * Calls `act` soon, in a new turn of the event loop. Cloudflare's clock is frozen during a timer's callback and its
+   * microtasks, but moves on in the new turn.
    */
   nextEvent(act: () => void): void;
 }
@@ -52,8 +54,8 @@ interface DueReadings {
 }
 
 /**
- * Pending delays of one object, which must have no other timers. `act` runs in the object's own I/O context, so objects
- * must not share an instance.
+ * Runs all delayed callbacks of one Durable Object, which must have no other timers. Each Durable Object needs its own
+ * `Timers`, because callbacks run in its I/O context.
  */
 export class Timers {
   readonly #ports: TimerPorts;
@@ -61,8 +63,8 @@ export class Timers {
   /** The pending callbacks, by their due time. */
   readonly #due = new Map<number, Set<() => void>>();
   /**
-   * The pending native timers, by their due time. A new one starts only if it is due before all others, so there is at
-   * most one for each millisecond of a tick.
+   * The pending native timers, by their due time. They are few: each is due at a different millisecond, at most
+   * `TICK_MILLIS` ahead.
    */
   readonly #native = new Map<number, DueReadings>();
   #nextNativeAt = Number.POSITIVE_INFINITY;
@@ -94,8 +96,9 @@ export class Timers {
   };
 
   /**
-   * Resolves once no overdue timer holds the clock back. Undefined if none does, which is the usual case. The object
-   * awaits it before it takes a message of another node, so that it never dates a message before its arrival.
+   * Waits until the clock is right again: Cloudflare's clock stops while a timer is overdue. Usually no timer is, and
+   * this returns undefined. Await it before handling another node's message, or the message could get too early a
+   * timestamp.
    */
   caughtUp(): Promise<void> | undefined {
     // mutant: messages-under-a-held-clock
@@ -104,9 +107,8 @@ export class Timers {
   }
 
   /**
-   * Whether a native timer may be holding the clock back, because the clock shows its due time. All timers are checked:
-   * the earliest releases the clock when its callback ends, one event before `#fired`, and the next can hold it
-   * meanwhile.
+   * Whether the clock may be frozen: Cloudflare stops it at the due time of an overdue native timer. All timers are
+   * checked, because a second timer can freeze the clock before `#fired` has removed the first.
    */
   #mayBeHeld(): boolean {
     if (this.#native.size === 0) return false;
@@ -123,7 +125,7 @@ export class Timers {
     return reading + this.#setBackBy;
   }
 
-  /** Ensures that a native timer fires by `at`, and within a tick. */
+  /** Ensures that a native timer fires at `at` or earlier, and at most `#tick` milliseconds from `now`. */
   #wakeBy(at: number, now: number): void {
     const delay = millis(Math.min(Math.ceil(Math.max(0, at - now)), this.#tick));
     const dueAt = now + delay;

@@ -9,10 +9,9 @@ import { RequestClock, type RequestClockPorts } from "./request-clock.ts";
 import { type After, Timers } from "./timers.ts";
 
 /**
- * An empty stream, which `nextEvent` reads to get a new turn of the event loop. A string would not do: workerd
- * 1.20261217.1 reads it in a microtask. Node has no such stream and needs none, because its timers do not hold the
- * clock back. In a Durable Object the stream closes only once earlier writes are confirmed, just as a response would
- * leave only then.
+ * Returns an empty stream, which `nextEvent` reads to reach a new turn of the event loop. workerd 1.20261217.1 would
+ * read a string in a microtask, which is too soon. Node gets a string, because its clock is right without a new turn.
+ * In a Durable Object, the stream closes only once earlier writes are confirmed.
  */
 function closedPipe(): ReadableStream | string {
   if (typeof IdentityTransformStream === "undefined") return "-";
@@ -36,7 +35,10 @@ const requestClocks = new AsyncLocalStorage<RequestClock>();
 
 const ownClock = (): RequestClock => requestClocks.getStore() ?? new RequestClock(NATIVE_TIMERS);
 
-/** Runs a request of a stateless Worker, and all that it causes, with a clock that its timers do not hold back. */
+/**
+ * Runs `serve`, and all that it causes, with a `RequestClock`. Use it for each request of a stateless Worker, because
+ * the platform's own clock stops while a timer is overdue.
+ */
 export const withRequestClock = <Result>(serve: () => Result): Result => requestClocks.run(ownClock(), serve);
 
 /**
@@ -51,7 +53,10 @@ export const after: After = (delay, act) => ownClock().after(delay, act);
 /** Resolves after `delay` milliseconds, in a request of a stateless Worker. */
 export const sleep = (delay: number): Promise<void> => new Promise((resolve) => void after(millis(delay), resolve));
 
-/** Timers that share ticks, for a request of a stateless Worker that needs one for each piece of a body. */
+/**
+ * Returns cheap timers for streaming a body in a stateless Worker, where each chunk needs a timeout. Delays are rounded
+ * up to `tick`, so that they share native timers.
+ */
 export function bodyTimers(tick: Millis): After {
   const clock = ownClock();
   return new Timers({ now: () => clock.now(), start: clock.after, nextEvent: (act) => act() }, tick).after;

@@ -11,7 +11,7 @@ export interface Rate {
   readonly perSecond: number;
 }
 
-/** The content of a bucket at an instant. */
+/** The state of a token bucket: the tokens `left` at the time `at`. */
 export interface Bucket {
   readonly left: number;
   readonly at: EpochMillis;
