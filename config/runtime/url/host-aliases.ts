@@ -49,9 +49,9 @@ export function sitesOfUrl(aliases: Aliases, url: string): string[] {
 }
 
 /**
- * Resolves aliases in the host of a purge, and returns hosts without ports. They are the sites of which `host` is an
- * alias at any port, and `host` itself unless it is an alias. A wildcard such as `*.a.example` is not resolved, even if
- * it matches an alias.
+ * Returns the hosts, without ports, that a purge of `host` applies to. An alias is replaced by its site. An alias at
+ * one port only, such as `a.example:8080`, adds its site and keeps `host`. A wildcard such as `*.a.example` is not
+ * resolved.
  */
 export function sitesOfHost(aliases: Aliases, host: string): string[] {
   const sites = Object.entries(aliases)

@@ -7,7 +7,10 @@
 
 import { pathStart } from "./normal-url.ts";
 
-/** The purge spelling of a normalized URL, absolute or `//host/path`. Idempotent. */
+/**
+ * Converts a normalized URL, absolute or `//host/path`, to the coarser form in which purges compare URLs. For example,
+ * query parameters are sorted. Idempotent.
+ */
 export function purgeSpelling(url: string): string {
   const start = pathStart(url);
   // Most URLs need no change, and this runs for every request.

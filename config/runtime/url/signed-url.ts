@@ -59,7 +59,10 @@ export const signedUrlText = ({ host, scope, expires, network }: Grant): string 
     network ?? "-",
   ].join("\n");
 
-/** The parameters of a grant, in the form for a query or the cookie. */
+/**
+ * Formats a signature, its expiry and its scope as a query string. The same text can be the value of
+ * `SIGNATURE_COOKIE`.
+ */
 export function signatureParameters(grant: Grant, keyId: string, signature: string): string {
   const names = SIGNATURE_PARAMETERS;
   return [
