@@ -22,9 +22,9 @@ export interface BuiltEnvironment {
 }
 
 /**
- * Finds the running Worker's environment in `all`, which begins with the main one. The control host decides. If several
- * environments share it, the one with a route for the request's `host` is picked, or else one without routes. So a
- * Worker never mistakes another environment's hosts for its own.
+ * Finds the running Worker's environment in `all`, by matching `ownControlHost`. If several match, it picks the
+ * environment with a route for the request's `host`, or else one without routes. So a Worker never mistakes another
+ * environment's hosts for its own.
  */
 export function ownEnvironment(
   all: readonly BuiltEnvironment[],

@@ -39,7 +39,10 @@ export const hostPattern = (route: Patterned): string => withoutScheme(route).re
 export const pathPattern = (route: PublicRoute): string =>
   route.kind === "domain" ? "/*" : withoutScheme(route).replace(/^[^/]*/, "") || "/";
 
-/** Whether a route's host pattern matches `host`, or all hosts of it if that is a wildcard. Paths are ignored. */
+/**
+ * Whether a route's host pattern matches `host`, ignoring paths. A wildcard `host`, such as `*.example.com`, must be
+ * matched completely.
+ */
 export function coversHost(route: Patterned, host: string): boolean {
   const own = hostPattern(route);
   return own.startsWith("*") ? host.endsWith(own.slice(1)) : host === own;
