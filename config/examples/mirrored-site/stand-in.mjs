@@ -2,7 +2,7 @@
 
 import { createServer } from "node:http";
 
-/** The paths at which the site fails, and the mirrors' files by path. */
+/** The paths at which the stand-in site responds with 500. */
 export const failing = new Set();
 export const mirrored = new Map();
 

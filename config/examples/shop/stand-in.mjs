@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { createServer } from "node:http";
 
-/** The HTML that tests have set, by path. Other paths show the visitor's customer group. */
+/** The HTML that the stand-in shop serves, by path. Tests fill this map to replace the default pages. */
 export const pages = new Map();
 
 export const server = createServer(({ url, headers }, response) => {
