@@ -11,7 +11,7 @@ export interface EarlierDefault {
   readonly value: unknown;
   /** The routes or origins that have this value. */
   readonly names: readonly string[];
-  /** The danger of this value; absent if it is safe. */
+  /** Why keeping the outdated default is dangerous; absent if it is safe. */
   readonly risk?: string;
 }
 
@@ -21,8 +21,8 @@ const RISKS: Readonly<Record<string, string>> = {
 };
 
 /**
- * The settings that releases up to 0.4.0 filled in on every route. Nobody writes them all by hand, so they reveal
- * stored defaults.
+ * The settings that releases up to 0.4.0 filled in on every route. Nobody writes them all by hand, so a version that
+ * has them all was stored with its defaults.
  */
 const ALWAYS_FILLED = [
   ...["match", "mode", "ttl", "key", "forward", "variantHeaders", "detectVary", "bypassCookies", "clientCacheControl"],

@@ -8,7 +8,7 @@ type Additions = Readonly<Record<string, JsonMembers>>;
 
 const COUNTS = { originCacheHits: 0, originFailovers: 0 };
 
-/** The members to add to the control API's responses, by endpoint. */
+/** For each endpoint of the control API, the JSON members that an old release's responses lack, with neutral values. */
 const API_RESPONSES: Readonly<Record<string, Additions>> = {
   "/v1/stats": {
     total: COUNTS,
