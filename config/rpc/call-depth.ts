@@ -34,7 +34,7 @@ type NodeCall<Result> = (depth: number) => Promise<Result>;
 export class CallDepth {
   readonly #max: number;
   readonly #ports: DepthPorts;
-  /** The depth of the object's newest request or alarm. */
+  /** The position of the Durable Object's newest request or alarm in its chain of nested calls. */
   #depth = FIRST_DEPTH;
   #held: { readonly calls: (() => void)[]; until: number; readonly cancelTimer: () => void } | undefined;
 
@@ -45,8 +45,8 @@ export class CallDepth {
   }
 
   /**
-   * Records the depth of an incoming request or alarm. If that is low enough, delayed calls are sent before this
-   * returns. So the platform attributes them to that request, even if it tracks real causes.
+   * Records the position of an incoming request or alarm in its chain of nested calls. If `depth` is low enough,
+   * waiting outgoing calls are sent before this returns, so the platform counts them as part of that short chain.
    */
   arrived(depth: number): void {
     this.#depth = depth;
@@ -54,12 +54,12 @@ export class CallDepth {
   }
 
   /**
-   * Sends a call, at once or within `LIMITS.deepCallMillis`. The platform may still refuse it as too deep: callers of
-   * earlier releases report no depth, and a deeper request may arrive while the call waits for the object's writes to
-   * become durable.
+   * Sends a call to another node. If the chain of nested calls is too long, the call waits up to
+   * `LIMITS.deepCallMillis`. The platform may still refuse it: earlier releases do not report their depth in the chain,
+   * and a deeper request may arrive while the call waits for writes to become durable.
    *
-   * A refused call has reached nobody, so it is retried once, unless its body is a stream. The retry waits for the
-   * alarm, since the next incoming request may understate its depth too.
+   * A refused call has reached nobody, so it is retried once, unless its body is a stream. The retry waits for an
+   * alarm, because only an alarm is certain to start a new chain.
    */
   async send<Result>(call: NodeCall<Result>, body: "repeatable" | "stream"): Promise<Result> {
     try {
@@ -76,7 +76,10 @@ export class CallDepth {
     return this.#depth < this.#max ? call(this.#depth + 1) : this.#hold(call, this.#max - 1);
   }
 
-  /** Delays a call until a request of depth `until` or less arrives, or for `deepCallMillis` at most. */
+  /**
+   * Delays a call until a request or alarm arrives through a chain of at most `until` nested calls. The platform then
+   * counts the call as part of that short chain. Waits `deepCallMillis` at most.
+   */
   #hold<Result>(call: NodeCall<Result>, until: number): Promise<Result> {
     if (this.#held === undefined) {
       const cancelTimer = this.#ports.after(millis(LIMITS.deepCallMillis), () => this.#release());

@@ -5,7 +5,7 @@ export interface Environment {
   readonly SHARD: DurableObjectNamespace;
   readonly HUB: DurableObjectNamespace;
   readonly METER: DurableObjectNamespace;
-  /** Secret: 32 bytes or more, base64url; signs traffic between processes and receipts. */
+  /** Secret: 32 bytes or more, base64url. It signs receipts, and also requests between processes. */
   readonly CLUSTER_KEY: string;
   /** Secret: JSON `TokenRecord[]` (control-plane/access/access.ts): hashed API tokens and what each may do. */
   readonly API_TOKENS?: string;

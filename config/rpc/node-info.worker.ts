@@ -15,7 +15,7 @@ import { configOf, ownRegion, writtenConfigOf } from "./nodes.worker.ts";
 
 let isolate: string | undefined;
 
-/** A name for this isolate, which outlives its objects and ends with the process or the deployment. */
+/** Returns a random id for this isolate. The id stays the same when Durable Objects in the isolate restart. */
 export const isolateName = (): string => (isolate ??= crypto.randomUUID());
 
 /** Identifies the version of the script and the configuration that this isolate runs. */
@@ -68,7 +68,7 @@ async function nodeInfo(env: Environment, after: After, rounds: number): Promise
 /** The iterations of the computation that a node times for its report: 10 to 30 ms on an idle processor. */
 const ROUNDS = 10_000_000;
 
-/** The result of the last computation. It is retained, so that the loop is not optimized away. */
+/** The latest result of `keepBusy`. Storing it stops the compiler from optimizing that function's loop away. */
 let computed = 1;
 
 export function keepBusy(rounds: number): void {
@@ -117,8 +117,8 @@ async function tryCache(host = "localhost"): Promise<CacheInfo> {
 }
 
 /**
- * Tests whether a cache returns a write, and then an overwrite, at once. The first read gives the cache a chance to
- * keep the old response nearby.
+ * Tests whether `cache` returns a response right after storing it, and again right after overwriting it. Reading before
+ * the overwrite exposes a cache that keeps serving the old response.
  */
 export async function observeCache(cache: Pick<Cache, "put" | "match" | "delete">, key: string): Promise<CacheInfo> {
   const isReadBack = async (text: string): Promise<boolean> => {

@@ -144,17 +144,17 @@ function ownObject(env: Environment, kind: Kind, region: RegionId, index?: numbe
 }
 
 /**
- * Whether a message may be retried if the object restarts. Internal messages may: a repeated purge is harmless, and all
- * others are idempotent. For clients' requests, the sender decides (edge/upstream/reach.worker.ts).
+ * Whether a message may be retried if the receiving Durable Object restarts. Internal messages are safe to retry: a
+ * repeated purge is harmless, and all others are idempotent. For clients' requests, the sender decides
+ * (edge/upstream/reach.worker.ts).
  */
 const mayArriveTwice = (url: string, init?: RequestInit): boolean => !url.endsWith("/request") && !isStream(init);
 
 const isStream = (init?: RequestInit): boolean => init?.body instanceof ReadableStream;
 
 /**
- * The part of a namespace whose objects stay in a jurisdiction. `wrangler dev` runs on workerd alone, which has no
- * jurisdictions: there the namespace itself is returned. Any other error is thrown, so that a deployment never places
- * an object elsewhere.
+ * Restricts a namespace to the Durable Objects in a jurisdiction. Under `wrangler dev`, which has no jurisdictions, the
+ * namespace is returned unchanged. Elsewhere a failure throws, so that no object is placed outside its jurisdiction.
  */
 function within(namespace: DurableObjectNamespace, jurisdiction: DurableObjectJurisdiction): DurableObjectNamespace {
   try {

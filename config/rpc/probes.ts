@@ -56,8 +56,8 @@ export interface UrlProbe {
   /** One reply for each of `PROBE_REQUESTS`, up to the first error. */
   readonly replies: ProbedReply[];
   /**
-   * Whether a request for the origin looped back to an edge of this deployment. Absent unless the origin is fetched
-   * under one of the site's names, and in earlier releases.
+   * Whether a request for the origin looped back to an edge of this deployment. Set only if the origin is fetched under
+   * one of the site's names. Earlier releases never set it.
    */
   readonly returned?: boolean | undefined;
   /**
@@ -74,18 +74,17 @@ export interface ProbedCalls {
 }
 
 /**
- * Readings of a Durable Object's clock after a computation has delayed a timer of 1 ms. All count from the timer's
- * start.
+ * One test of a Durable Object's clock. The probe starts timers of 1 and 2 ms, and keeps the processor busy so that
+ * both are late. All times count from the timers' start.
  */
 export interface ProbedClock {
-  /** The clock's reading in the late timer's callback. */
+  /** The clock's reading in the callback of the probe's overdue 1 ms timer. */
   readonly inTimerMillis: number;
-  /**
-   * The clock's reading in the event that follows the late timer's callback, after another overdue timer was cleared.
-   */
+  /** The clock's reading one event after the probe's overdue 1 ms timer has fired, with no timer left pending. */
   readonly afterTimerMillis: number;
   /**
-   * The time that has really passed: the clock's reading after a call to another object, minus the duration of a call.
+   * The time that really passed since the probe started its timers. A call to another object updates the clock first,
+   * and that call's duration is subtracted.
    */
   readonly passedMillis: number;
 }
@@ -93,17 +92,20 @@ export interface ProbedClock {
 export interface ProbeResults {
   /** Several samples of how an object's clock behaves when a timer is late. */
   readonly clock: ProbedClock[] | ProbeError;
-  /** How deeply calls could be nested, in invocations, including the Worker's own. */
+  /** The longest chain of nested calls that the platform allowed. The calling Worker counts as the first link. */
   readonly chain: ProbedCalls | ProbeError;
   /** How many consecutive round trips two objects could make. */
   readonly roundTrips: ProbedCalls | ProbeError;
   /** Of `LIMITS.probeBurst` calls from one object to another, how many arrived before any got a response. */
   readonly callsAtOnce: number | ProbeError;
-  /** When each response to `LIMITS.probeBurst` concurrent HEADs for the last URL arrived, in milliseconds. */
+  /**
+   * The response times of `LIMITS.probeBurst` concurrent HEADs to an origin, in milliseconds. All request the last
+   * probed URL.
+   */
   readonly fetchMillis: number[] | ProbeError;
   /**
-   * Set if the concurrent calls for `callsAtOnce` and `fetchMillis` came from two requests. That shows whether a
-   * connection limit is per request or per object. Absent up to release 0.20.0.
+   * Set if the probe split each burst of concurrent calls between two incoming requests. A connection limit per request
+   * is then not mistaken for a limit per object. Absent up to release 0.20.0.
    */
   readonly splitsBursts?: true;
   /** The result for each probed URL, in the order requested. */

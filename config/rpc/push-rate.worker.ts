@@ -9,8 +9,8 @@ import { ownRegion } from "./nodes.worker.ts";
  */
 const METER_COLLECT_MILLIS = 5_000;
 /**
- * How long an edge waits for a request to a shard that can carry its metrics, before it sends them separately. The
- * platform ends background work after 30 s.
+ * An edge attaches its metrics to requests to shards. After this long without such a request, the edge sends the
+ * metrics separately. The platform ends background work after 30 s.
  */
 export const EDGE_QUIET_MILLIS = 20_000;
 /**

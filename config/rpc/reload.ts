@@ -10,7 +10,10 @@ export const LINKS_PATH = "/links";
  */
 export const RENEW_PATH = "/renew";
 
-/** The spare binding that the local launcher has assigned to each origin, by `linkKey`. */
+/**
+ * The bindings for origins that were added or moved during a local run, by `linkKey`. A running process cannot get new
+ * bindings, so the launcher assigns unused ones.
+ */
 export type LinkedOrigins = Readonly<Record<string, `ORIGIN_${string}`>>;
 
 interface Address {
@@ -31,8 +34,8 @@ export function setLinkedOrigins(origins: LinkedOrigins): void {
 }
 
 /**
- * The binding that a reload of the configuration has assigned to an origin, if any. `atStart` is the JSON of the
- * process's initial `LinkedOrigins`.
+ * Returns the binding for an origin that was added or moved during a local run; undefined for other origins. `atStart`
+ * is the JSON of `LinkedOrigins` to use until `setLinkedOrigins` is called.
  */
 export function linkedBinding(
   atStart: string | undefined,

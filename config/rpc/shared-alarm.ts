@@ -33,7 +33,10 @@ export class SharedAlarm {
     if (!this.#isBorrowed) this.#ports.setAlarm(at);
   }
 
-  /** Fires the alarm at once, without changing when the work runs. */
+  /**
+   * Fires the alarm at once, in order to start a new chain of nested calls (call-depth.ts). The object's scheduled task
+   * keeps its due time.
+   */
   borrow(): void {
     if (this.#isBorrowed) return;
     this.#isBorrowed = true;
