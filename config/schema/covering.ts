@@ -21,7 +21,10 @@ export function methodsCovered(wide: readonly string[] | undefined, narrow: read
   return narrow?.every((method) => taken.has(method)) ?? false;
 }
 
-/** Stores a value (its *owner*) for each pattern, and finds the patterns that match all that a given one does. */
+/**
+ * A map from patterns to values (*owners*), which can be searched for wider patterns. For example, a search for
+ * `/a/b/*` finds `/a/*`.
+ */
 export class PatternIndex<Owner> {
   readonly #owners = new Map<string, Owner>();
   /** The lengths of the wildcard patterns, without their `*`. */
@@ -36,12 +39,14 @@ export class PatternIndex<Owner> {
     return this.#owners.has(pattern);
   }
 
-  /** The value of a stored pattern that matches everything that `pattern` matches. */
+  /** Finds an equal or wider pattern, such as `/a/*` for `/a/b/*`, and returns the value that was added with it. */
   covering(pattern: string): Owner | undefined {
     return this.allCovering(pattern)[0];
   }
 
-  /** The values of all stored patterns that match everything that `pattern` matches. */
+  /**
+   * Finds all equal or wider patterns, such as `/a/*` for `/a/b/*`, and returns the values that were added with them.
+   */
   allCovering(pattern: string): Owner[] {
     const wider = [...this.#lengths].flatMap((length) => [
       `${pattern.slice(0, length)}*`,

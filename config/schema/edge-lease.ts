@@ -15,9 +15,9 @@ export function longLeaseOf({ edgeLeaseSeconds = 0 }: Leasing): Millis | undefin
 }
 
 /**
- * The longest edge lease that hubs permit, which purges must wait out; undefined if no route has a long lease. It is
- * the routes' longest lease plus `dataCentreSkewMillis`, which isolates deduct from shared leases. It never exceeds the
- * maximum of `edgeLeaseSeconds`.
+ * The longest edge lease that hubs permit, which purges must wait out; undefined if no route has a long lease. This is
+ * the routes' longest lease plus `dataCentreSkewMillis`, up to the maximum of `edgeLeaseSeconds`. The skew is added
+ * because an isolate deducts it when using another isolate's lease.
  */
 export function permittedLeaseOf(routes: readonly Leasing[]): Millis | undefined {
   const longest = Math.max(0, ...routes.map((route) => longLeaseOf(route) ?? 0));

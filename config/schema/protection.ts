@@ -36,8 +36,8 @@ export const isProtected = (route: Route): boolean =>
   route.mode === "bypass" || route.residency !== undefined || hasOwnGuard(route);
 
 /**
- * Whether `route` keeps every site-wide guard, such as `access` or `password`, that the other route has. Its own
- * password may still replace the site's, depending on the host (edge/route/route-password.ts).
+ * Whether `route` keeps every site-wide restriction, such as `access` or `password`, that the second route has. This
+ * ignores that a route's own password can replace the site's (edge/route/route-password.ts).
  */
 export const hasSiteGuardsOf = (route: Route, { actionsFrom }: Route): boolean =>
   actionsFrom === undefined || GUARDING.every((action) => !actionsFrom.site[action] || route.actionsFrom?.site[action]);

@@ -94,7 +94,7 @@ const countryCode = countryText
     'must be a country\'s code (ISO 3166), or "XX" for an unknown one',
   );
 
-/** A list of countries. It has room for every two-letter code, so users can join lists that overlap. */
+/** A list of countries. The generous maximum lets users concatenate lists without removing duplicates. */
 export const countryList = z
   .array(countryCode)
   .min(1)

@@ -76,7 +76,10 @@ function describe(issue: Issue, path: Path, schema: z.ZodType, input: unknown): 
   }
 }
 
-/** Whether a union's branch expects `false`, which switches an action off. No other value resembles `false`. */
+/**
+ * Whether a union's branch expects `false`, which switches an action off. Error messages ignore that branch, because
+ * the user did not mean it.
+ */
 const isSwitch = ([issue]: readonly Issue[] = []): boolean =>
   issue?.code === "invalid_value" && issue.values.join() === "false";
 

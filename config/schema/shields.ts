@@ -19,9 +19,9 @@ const MIN_SHIELDS = 2;
 type Places = Pick<Config, "regions" | "origins">;
 
 /**
- * The shields through which region `own` may fetch, in their order. **Decided**: these are few, and never depend on which
- * regions are lost, because a change by an unsafe method must reach all of them (edge/changes/report-change.ts). If they are
- * lost, the region contacts the origin itself.
+ * The shields through which region `own` may fetch, in order. If none responds, `own` contacts the origin itself.
+ * **Decided: the list is short, and stays the same during outages**, because an invalidation by a POST, PUT or DELETE
+ * must reach every shield (edge/changes/report-change.ts).
  */
 export function shieldsBefore(
   own: RegionId,
@@ -55,7 +55,10 @@ const nearestServers = memoizedFor((config: Places) =>
   }),
 );
 
-/** The order in which region `own` tries its shields and itself: those that failed recently come last. */
+/**
+ * Orders the regions that may contact the origin for region `own`: healthy shields, then `own`, then shields that
+ * failed recently.
+ */
 export function shieldsByHealth(
   own: RegionId,
   origin: Origin,

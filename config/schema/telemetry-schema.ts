@@ -85,7 +85,7 @@ export const tracesSchema = z.strictObject({
 
 export type TracesSettings = z.output<typeof tracesSchema>;
 
-/** The metrics of `GET /metrics`, for a collector of OpenTelemetry. */
+/** The settings for pushing metrics to an OpenTelemetry collector. */
 export const metricsSchema = z.strictObject({
   /**
    * The collector's URL for metrics in OTLP/HTTP, with its path, such as https://otel.example/v1/metrics. It must

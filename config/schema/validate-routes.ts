@@ -141,8 +141,8 @@ function checkTimes({ ttl }: Route, { maxRetentionSeconds: longest }: Config, re
 // cases, one earlier route at a time: two that together cover a third are not detected.
 
 /**
- * A copy of a route with normalized paths. The hosts are copied too, so that their cached index is freed after
- * validation.
+ * Copies a route, with normalized paths. The list of hosts is copied too, because `allCovered` caches an index for as
+ * long as a list lives.
  */
 const forComparison = ({ match, ...route }: Route): Route => ({
   ...route,

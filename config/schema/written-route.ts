@@ -36,7 +36,7 @@ export function spread(value: object, indent: string): string {
   return `{\n${members.join("")}${indent}}`;
 }
 
-/** A member of an object, on one line if it fits. */
+/** Formats `name: value,` as source code. A long object or array is spread over several lines. */
 export function member(name: string, value: unknown, indent: string): string {
   const line = `${indent}${keyOf(name)}: ${inline(value)},`;
   if (line.length <= WIDTH || typeof value !== "object" || value === null) return `${line}\n`;

@@ -35,7 +35,7 @@ type Routes = readonly Route[];
 
 type Rule = keyof Actions | "bypass" | "residency";
 
-/** A route (`later`) whose `rules` requests escape by matching an earlier route. */
+/** A route (`later`) that loses requests to an earlier route, and the `rules` that those requests skip. */
 interface Hidden {
   readonly later: Route;
   readonly rules: readonly Rule[];
@@ -91,9 +91,9 @@ const guardsAvoided = (route: Route, later: Route): Rule[] =>
     : [];
 
 /**
- * Advises how to move the routes in `passed` that have access checks before `route`, which matches by file extension. A
- * route that takes requests from a moved one moves too, as /admin/login does with /admin/*, and then handles all files
- * that it matches. Other routes keep their place.
+ * Returns advice on reordering routes, so that `route` (such as `*.mp3`) cannot bypass the access checks of the later
+ * routes in `passed`. The routes with such checks move before `route`. Their exceptions, such as /admin/login for
+ * /admin/*, move with them.
  */
 function reorderingFor(route: Route, passed: Routes): string {
   const moved: Route[] = [];
@@ -116,7 +116,10 @@ const mayOvertake = (route: Route, other: Route): boolean =>
   (lostProtections(other, route).length === 0 && (other.mode !== "bypass" || route.mode === "bypass")) ||
   !sharesRequests(route, other);
 
-/** Advises the simplest change that makes the later route's rules apply, without replacing a guard. */
+/**
+ * Returns advice on making the `rules` of `later` apply to the requests that `route` takes from it. It picks the
+ * simplest change that loses no protection.
+ */
 function remedyFor(route: Route, { later, rules }: Hidden, routes: Routes): string {
   const [position, actions] = [routes.indexOf(route), rules.filter(isAction)];
   if (isWithin(route, later)) {
@@ -132,8 +135,8 @@ function remedyFor(route: Route, { later, rules }: Hidden, routes: Routes): stri
 }
 
 /**
- * The clause of a warning that says how to silence it, by setting actions to `false`. Empty if that would also remove
- * an action that the route has.
+ * Returns the end of a warning, which says how to silence it: by setting the missing actions to `false`. Empty if
+ * `route` has its own version of such an action.
  */
 function exceptionFor(route: Route, { rules }: Hidden): string {
   const actions = rules.filter(isAction);
@@ -196,7 +199,10 @@ const isWithin = (narrow: Route, wide: Route): boolean =>
   allCovered(pathsOf(wide), pathsOf(narrow)) &&
   methodsCovered(wide.match.methods, narrow.match.methods);
 
-/** Returns a lookup from a path pattern to the positions of the routes without `when` that match all its paths. */
+/**
+ * Returns a function that lists the indexes of the routes covering a path pattern, as `/a/*` covers `/a/b/*`. Routes
+ * with `when` are left out.
+ */
 const takersIn = memoizedFor((routes: Routes): ((path: string) => readonly number[]) => {
   const [positions, index] = [new Map<string, number[]>(), new PatternIndex<number[]>()];
   for (const [position, route] of routes.entries()) {

@@ -102,8 +102,8 @@ function whyNoPrefix(name: string): string | undefined {
 }
 
 /**
- * The warning for a pattern in a condition on the header or cookie `name`, if it looks like a regular expression or a
- * crawler's bare name.
+ * Checks the `pattern` that `match.when` gives for the header or cookie `name`. Returns a warning for a regular
+ * expression, or for `Googlebot` in place of `*Googlebot*`.
  */
 function whyNoValue(name: string, pattern: string): string | undefined {
   const isAgent = name.toLowerCase() === "user-agent";

@@ -19,7 +19,7 @@ interface CheckedRule {
   readonly whyUnreached: string | undefined;
 }
 
-/** Reports the paths, hosts, redirects, rewrites and grants that never apply. */
+/** Reports the paths, hosts, redirects, rewrites and entries of `controlAccess.grants` that never apply. */
 export function checkReach(config: Config, report: Report): void {
   const spelt = new Map(config.routes.map((route) => [route, route.match.paths?.map(normalizePart) ?? ["/*"]]));
   const rules = config.routes.flatMap((route, position) => {
@@ -48,8 +48,8 @@ export function checkReach(config: Config, report: Report): void {
 }
 
 /**
- * Reports site-wide redirects and rewrites that never apply, because no route that inherits them matches their URL. For
- * a host's redirect, a route for the target host is enough.
+ * Reports site-wide redirects and rewrites that never apply, because no route that inherits them matches their URL. A
+ * redirect between hosts needs a route for only one of the two hosts.
  */
 function checkSiteRules({ actions = {}, routes }: Config, report: Report): void {
   const having = (name: keyof Actions): Route[] => routes.filter((route) => layersOf(route).site[name] !== undefined);

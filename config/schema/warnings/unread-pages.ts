@@ -6,7 +6,10 @@ import type { Report } from "../rules.ts";
 import type { Config, Route } from "../schema.ts";
 import { whyUncached } from "./overridden.ts";
 
-/** The settings that would cache the pages which `pageSeconds` leaves out, each as its path below `ttl`. */
+/**
+ * Lists the `ttl` settings that would also cache pages such as `/cart`, which `pageSeconds` skips as unsafe. Each
+ * result is a setting's path, such as `["byStatus", "200"]`.
+ */
 export function ttlsOfUnreadPages(ttl: Route["ttl"]): string[][] {
   const servesStale = ttl.staleWhileRevalidateSeconds > 0 && ttl.maxStaleSeconds !== 0;
   return [
@@ -18,7 +21,10 @@ export function ttlsOfUnreadPages(ttl: Route["ttl"]): string[][] {
 
 const RISK = "also caches pages that pageSeconds leaves out, such as /cart, so guests may share a form's token";
 
-/** Warns about each TTL that would cache the pages which a route's `pageSeconds` leaves out. */
+/**
+ * Warns if a route with `pageSeconds` has another TTL for pages. That TTL would cache pages such as `/cart`, which
+ * `pageSeconds` skips as unsafe.
+ */
 export function checkUnreadPages(config: Config, report: Report): void {
   for (const [index, route] of config.routes.entries()) {
     if (route.ttl.pageSeconds === undefined || whyUncached(route) !== undefined) continue;
