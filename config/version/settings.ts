@@ -74,9 +74,9 @@ function secretsForOthers(compiled: Config, next: Config): ConfigError[] {
 const invalid = (path: string, detail: string): Validation => ({ kind: "invalid", errors: [{ path, detail }] });
 
 /**
- * Adds to each route its origin's address, which is part of its cache keys. Otherwise, deploying an origin that was
- * first changed at run time would revive the previous origin's responses. The addresses of the site's other origins
- * stay out of the keys, because adding one must not empty the cache. Rows on disk record them instead
+ * Adds to each route its origin's address, which is part of its cache keys. So a changed origin never gets the previous
+ * origin's responses, even after a deployment resets the version. Backups and other alternative origins stay out of the
+ * keys, because adding one must not empty the cache. Rows on disk record their addresses instead
  * (edge/shard/disk-cache/row.ts).
  */
 export function withAddresses(config: Config): Config {
@@ -115,10 +115,9 @@ export function configOfVersion(
 }
 
 /**
- * Names the bypass routes of `next` whose URLs cannot have cached responses (`VersionContent.neverCached`). A route
- * qualifies if it did in `before`, and has not taken over URLs from a route that may have cached them. On other bypass
- * routes, unsafe methods still invalidate their URLs: otherwise an old response would return once a later version
- * caches them again.
+ * Names the bypass routes of `next` that cannot have cached responses (`VersionContent.neverCached`). Such a route had
+ * none in `before`, and has taken over no URLs from a caching route. On all other bypass routes, writes must still
+ * invalidate old responses, which a later version could serve again.
  */
 export function neverCachedRoutes(before: Config, next: Config): string[] {
   const mayBeStored = ({ mode, wasCached }: Route): boolean => mode === "cache" || wasCached === true;
