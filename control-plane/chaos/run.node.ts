@@ -48,8 +48,8 @@ export async function causeFaults(clients: SteadyClients, options: ChaosOptions)
 }
 
 /**
- * Waits for every call, even if one fails. Otherwise a call that begins a fault could arrive after the call that ends
- * it.
+ * Waits until all calls have ended, and only then throws the first error. After an early throw, the caller would end a
+ * fault while a call to begin it was still under way.
  */
 async function all(calls: readonly Promise<void>[]): Promise<void> {
   const failed = (await Promise.allSettled(calls)).find((result) => result.status === "rejected");
