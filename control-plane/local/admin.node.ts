@@ -32,7 +32,7 @@ export interface RegionStatus {
   readonly cut: readonly string[];
 }
 
-/** The endpoint's response to a successful request: the run's current state. */
+/** The JSON that the launcher's admin server returns on success: the local run's regions and links. */
 export interface LauncherResponse {
   readonly regions: readonly RegionStatus[];
   /** The run's links as `FROM>TO`, where TO is a region or `origin:NAME`. */

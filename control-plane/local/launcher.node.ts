@@ -80,8 +80,8 @@ export interface LaunchOptions {
   /** The validated configuration, before it is adapted to this run. */
   readonly config: Config;
   /**
-   * The configuration without defaults filled in. With it, applied versions survive a release that changes the
-   * defaults.
+   * The configuration as the user wrote it, without defaults. The run is identified by this form, so a release with new
+   * defaults does not discard applied versions.
    */
   readonly written?: ConfigInput;
   /** The configuration's file, for `meridian config`. The team's own Worker is beside it. */
@@ -103,8 +103,8 @@ export interface LaunchOptions {
   /** Another script for the regions, for tests of the launcher itself. */
   readonly workerEntry?: string;
   /**
-   * The regions' timeout mode, if their script has a fixed one. By default, timeouts are on only during faults and
-   * experiments.
+   * Set if `workerEntry` itself decides whether calls between regions time out. By default, they time out only during
+   * faults and experiments.
    */
   readonly waits?: Waits;
   /** Replaces `bundleProject`. Tests share one bundle among many runs. */
@@ -426,8 +426,8 @@ async function addRegions(
 }
 
 /**
- * Returns the plan's routes and origins without defaults. They become version 0, and a rollback to that must not store
- * defaults.
+ * Returns the run's initial routes and origins without defaults. A rollback to them stores this form, so that a later
+ * release can fill in its own defaults.
  */
 export function writtenInRun({ config, options: { written } }: Plan): WrittenSettings | undefined {
   if (written === undefined) return undefined;

@@ -12,8 +12,8 @@ import type { Config } from "../../config/schema/schema.ts";
 import { openOn } from "./door/door.node.ts";
 
 /**
- * The size at which the request log's file is rotated. One previous file is kept. `REQUEST_LOG_BATCH_BYTES` has room
- * for the largest batch of a sender: half a million characters.
+ * The size at which the request log's file is rotated; one previous file is kept. The next constant limits one upload
+ * of log lines, which has at most half a million characters.
  */
 const REQUEST_LOG_BYTES = 64 * MiB;
 const REQUEST_LOG_BATCH_BYTES = 4 * MiB;

@@ -35,16 +35,17 @@ const HEAP_MIB = 128;
  */
 const YOUNG_MIB = 4;
 /**
- * The size at which V8 first collects an isolate's old objects. Miniflare emulates the Cache API in two more isolates,
- * where each call leaves 16 KB of garbage. Most of it is native memory, which V8 does not count. By default, they
- * gather more than 200 MiB before their first collection, and the allocator does not return that to the system.
+ * The heap size that triggers an isolate's first full garbage collection. It is low because each call of Miniflare's
+ * Cache API leaves 16 KB of garbage, mostly in native memory that V8 does not count. With V8's default, over 200 MiB
+ * pile up and are never returned to the system.
  */
 const FIRST_COLLECTION_MIB = 4;
 
 export interface Wiring {
   readonly bindings: Partial<Pick<V4WorkerOptions, "durableObjects" | "serviceBindings">>;
   /**
-   * The Worker's name in wrangler's file, the folder with its data, and the registry in which runtimes find each other.
+   * Lets several workerd processes share the data of the team's bindings. It has the Worker's name, the data folder,
+   * and Miniflare's registry of running Workers.
    */
   readonly shared?: Pick<Emulated, "name" | "folder" | "registry">;
   /** Extra JavaScript to append to the main module. */
@@ -95,7 +96,7 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
   protected abstract prepare(): Promise<RuntimeWorker>;
   /** Runs after each end of the process. */
   protected abstract cleanUp(): Promise<void>;
-  /** Handles a log line that `onLine` has not reported. */
+  /** Handles a log line of workerd, unless `options.onLine` has already shown it to the user. */
   protected abstract heard(line: RuntimeLine): void;
 
   /** A part of the process's command line that identifies it. */
@@ -230,17 +231,16 @@ export abstract class Runtime<Options extends RuntimeOptions = RuntimeOptions> {
 }
 
 /**
- * A small main module that makes the runtime fetch the real script while it starts. Inside Miniflare's configuration,
- * the script would be copied up to a hundred times, once for each appended piece, and this process would keep much of
- * that memory.
+ * A stub that makes workerd fetch the real Worker script at start-up. The script is kept out of Miniflare's
+ * configuration, because building that would copy it up to a hundred times, and much of the memory would stay in use.
  */
 const MAIN_MODULE = 'export * from "./worker.js"; export { default } from "./worker.js";';
 
 type ModuleRequest = Pick<Request, "url" | "method" | "json">;
 
 /**
- * Maps the specifier by which the runtime requests the script to the module name that it expects. The flag
- * `new_module_registry` changes both.
+ * The module name of worker.js, by the specifier in workerd's request for it. The second entry is for the flag
+ * `new_module_registry`.
  */
 const SCRIPT_NAMES: ReadonlyMap<unknown, string> = new Map([
   ["/worker.js", "worker.js"],
@@ -274,8 +274,8 @@ function limitHeap(): void {
 }
 
 /**
- * Makes Miniflare start workerd through runtime.sh, which ignores the signal for a refused write. Only the emulation of
- * a full disk needs that, so a system that cannot run the script does without it.
+ * Makes Miniflare start workerd through runtime.sh, which ignores SIGXFSZ. That signal would kill workerd when a full
+ * disk is emulated. Does nothing if the shell script cannot run.
  */
 function surviveFullDisk(): void {
   const script = packageFile("control-plane/local/runtime.sh");
