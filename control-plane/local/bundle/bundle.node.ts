@@ -110,8 +110,8 @@ const warningAbout = (decoder: OwnDecoder | undefined): string | undefined =>
     : undefined;
 
 /**
- * The path of the team's meridian.worker.ts, which may not exist. It is beside `configFile`, or beside the project's
- * configuration if `configFile` is the example's.
+ * The path of the team's meridian.worker.ts, which may not exist. It lies beside `configFile`. If `configFile` is the
+ * bundled example, it lies beside `DEFAULT_CONFIG`.
  */
 export const ownWorkerOf = (configFile: string): string =>
   resolve(dirname(configFile === EXAMPLE_CONFIG ? DEFAULT_CONFIG : configFile), "meridian.worker.ts");

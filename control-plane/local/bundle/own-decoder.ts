@@ -6,9 +6,15 @@
 import { ENCODINGS } from "../../../edge/http/accept-encoding.ts";
 
 export type OwnDecoder =
-  /** The code mentions Accept-Encoding. `encodings` are its string literals that could be that header's value. */
+  /**
+   * The team's code mentions Accept-Encoding. `encodings` lists its string literals that look like a value of that
+   * header, such as "gzip".
+   */
   | { readonly kind: "asks"; readonly encodings: readonly string[] }
-  /** The code never mentions Accept-Encoding, so it gets plain bytes. `file` and `line` locate its first decoder. */
+  /**
+   * The team's code never mentions Accept-Encoding, so it gets uncompressed responses. `file` and `line` say where it
+   * decompresses anyway.
+   */
   | { readonly kind: "does-not-ask"; readonly file: string; readonly line: number };
 
 /**
@@ -19,7 +25,10 @@ const DECODER =
   /\bDecompressionStream\b(?!\(\s*["'`]deflate)|\b(?:create|async)?(?:gunzip|ungzip|unzip|inflate|(?:brotli|zstd)?decompress)(?:Sync)?\b/i;
 const STRING = /"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\])*`/g;
 const STRING_OR_COMMENT = new RegExp(String.raw`(${STRING.source})|//.*|/\*[^]*?\*/`, "g");
-/** Matches an import without `as`. Such an import does not count as a decoder, since it may be unused. */
+/**
+ * Matches imports such as `import { gunzip }`. The search for decompression skips them, since they may be unused. It
+ * keeps imports with `as`, whose uses have another name.
+ */
 const PLAIN_IMPORT = /^import\s*\{(?:(?!\bas\b)[^}])*\}/gm;
 const LIST_OF_ENCODINGS = new RegExp(String.raw`^(?:${ENCODINGS.join("|")}|deflate|identity|[\s,;q=.\d])+$`);
 
