@@ -102,8 +102,8 @@ export function createFrontDoor(surroundings: Surroundings, onHanded?: DoorOptio
 }
 
 /**
- * Creates the door to the control API of any live region. The run's first region is preferred, and then those nearest
- * to it. `onHanded` is called after each request.
+ * Creates the local proxy for the control API. It tries the live regions by their distance from the run's first region.
+ * `onHanded` is called after each request.
  */
 export function createControlDoor(
   surroundings: Surroundings,

@@ -42,7 +42,8 @@ export interface Atlas {
 }
 
 /**
- * A client's location, and how it was found. With `unknown`, the client's header was unusable, so `Atlas.home` is used.
+ * A client's location, and how it was found. `unknown`: its `Meridian-From` header was unusable, so it is placed at the
+ * run's first region.
  */
 export interface ClientPlace {
   readonly kind: "country" | "address" | "coordinates" | "home" | "unknown";

@@ -38,9 +38,8 @@ export function watch(target: Endpoint, onSilent: () => void): () => void {
 }
 
 /**
- * Resolves once a target has done what it can for the requests that it was sent, or is gone. That takes two probes: the
- * runtime responds to the first ahead of requests that it read at the same time, but reads the second only when it is
- * idle.
+ * Resolves once a workerd process is idle or gone. It sends two probes in turn: workerd may respond to the first before
+ * requests that arrived with it, but reads the second only when idle.
  */
 export async function untilCaughtUp(target: Endpoint): Promise<void> {
   if (await probe(target)) await probe(target);
