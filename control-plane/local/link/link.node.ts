@@ -72,8 +72,8 @@ export class Link {
   }
 
   /**
-   * Starts listening on 127.0.0.1, and returns the port. A `short` port has the link's faults but not its distance. It
-   * is for the edges of emulated data centres, which add their own distances.
+   * Starts listening on 127.0.0.1, and returns the port. With `short`, the port adds no delay for distance, but faults
+   * still apply. Emulated data centres use it, and add their own delay.
    */
   async listen(way: "whole" | "short" = "whole"): Promise<number> {
     const oneWay = way === "whole" ? this.#options.oneWay : millis(0);
@@ -209,8 +209,8 @@ export class Link {
   }
 
   /**
-   * Drops a connection once both of its sockets have closed, or calls `onBroken` if `end` breaks. `pipe` only ends each
-   * direction separately.
+   * Watches `end`, one of a connection's two sockets. Calls `onBroken` if that socket fails, and forgets the connection
+   * once both have closed. `pipe` does neither.
    */
   #watch(connection: Connection, end: Socket, onBroken = () => this.#reset(connection)): void {
     end.on("error", onBroken);

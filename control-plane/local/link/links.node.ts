@@ -20,8 +20,8 @@ export interface Cabling {
   readonly ways: readonly OriginWay[];
   readonly bindings: Readonly<Record<string, Readonly<Record<string, number>>>>;
   /**
-   * For each region: the binding that its emulated data centres call in place of each usual one, and the location of
-   * that binding's target.
+   * Tells each region's emulated data centres how to reach a service: which binding to call, and where the service is
+   * located.
    */
   readonly destinations: Readonly<Record<string, Destinations>>;
 }

@@ -34,8 +34,8 @@ function endsOf(config: Config): { readonly end: OriginEnd; readonly place: Coor
 }
 
 /**
- * Plans a service binding for each origin, and `spares` more for future origins, spread over the same places. Links are
- * added later.
+ * Plans a service binding for each origin, and `spares` unused bindings for origins that are added later. The spares
+ * are spread over the present origins' locations.
  */
 export function planWays(config: Config, spares: number): OriginWay[] {
   const used = endsOf(config).map((way) => ({ ...way, binding: originBinding(way.end.name), links: new Map() }));
@@ -48,8 +48,8 @@ export function planWays(config: Config, spares: number): OriginWay[] {
 }
 
 /**
- * Returns the binding for each origin of `config`, by the origin's name. A new or moved origin takes a spare one.
- * Undefined if there is no spare one at its place.
+ * Assigns a service binding to each origin of `config`, by name. A new or moved origin takes an unused binding for its
+ * location. Returns undefined if none is left.
  */
 export function takeWays(ways: readonly OriginWay[], config: Config): ReadonlyMap<string, OriginWay> | undefined {
   const taken = new Map<string, OriginWay>();
