@@ -6,7 +6,10 @@ import { existsSync } from "node:fs";
 import type { BuildSettings } from "../../../config/deployment/platform-settings.ts";
 import { buildOwnCode, minified } from "../bundle/own-build.node.ts";
 
-/** `.NAME`, `"NAME"`, and the key in `{ NAME: local }`. Minified code has no shorthand for a key. */
+/**
+ * Matches a name in minified code: `.NAME`, `"NAME"` or `{NAME:local}`. The minifier turns `{ NAME }` into the last
+ * form.
+ */
 const MENTION = /(?<!\.)\.([\w$]+)|(?<=["'`])([\w$.-]+)(?=["'`])|[{,]([\w$]+):/g;
 
 /** The names that the code in `ownFile` mentions; none if there is no such file, or it does not build. */
