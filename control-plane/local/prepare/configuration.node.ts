@@ -31,7 +31,10 @@ export interface Unusable {
 }
 
 export type LoadedConfig =
-  /** `input` is the configuration as written, without defaults. `repeated`: notices about keys that come twice. */
+  /**
+   * `input` is the configuration as written, without defaults. `repeated` warns of duplicate keys in the file's
+   * objects.
+   */
   | {
       readonly kind: "loaded";
       readonly config: Config;

@@ -8,9 +8,8 @@ export const DEFAULT_FRONT_DOOR = 8787;
 export const FRONT_DOOR_RANGE = { min: 1025, max: 65_535 - 14 - REGION_IDS.length } as const;
 
 /**
- * The blocks of ports for tests, one for each run. Runs in different blocks also get different internal ports, because
- * `holdFreePort` begins its search at an offset that follows from the front door's port, in a range as large as all
- * blocks together.
+ * The ports for tests: `count` blocks of `ports` ports, one block for each run. The runs' internal ports differ too,
+ * because `holdFreePort` maps each block to its own part of another range.
  */
 export const TEST_BLOCKS = { first: 12_001, ports: 40, count: 100 } as const;
 

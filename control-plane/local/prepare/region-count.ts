@@ -11,8 +11,8 @@ import { type Bytes, MiB } from "../../../config/runtime/units.ts";
  */
 export const REGION_BYTES = 280 * MiB;
 /**
- * The memory that a run needs once: for the launcher, the example origin, and the runtime's program, which the regions
- * share.
+ * The memory that a run needs besides its regions: for the launcher, the example origin and the shared workerd
+ * executable.
  */
 const LAUNCHER_BYTES = 450 * MiB;
 /** The memory to leave for the user's other work. */

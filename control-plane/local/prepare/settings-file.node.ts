@@ -15,15 +15,16 @@ import { effectiveSettings } from "./effective-config.ts";
 
 export type SettingsFile =
   /**
-   * `fixed` has the file's settings that need a deployment to change. If the file has `regions`, it is a whole
-   * configuration, so `fixed` also has the defaults of omitted settings.
+   * A file that was read. `fixed` holds the settings that only a deployment can change. A file with `regions` counts as
+   * complete, so `fixed` then includes defaults.
    */
   | {
       readonly kind: "settings";
       readonly settings: WrittenSettings;
       readonly fixed: FixedSettings;
       /**
-       * Whether the file is a whole configuration or version. If not, omitting `actions` keeps the site's current ones.
+       * Whether the file is a complete configuration or an exported version. A partial file without `actions` leaves
+       * the site's actions unchanged.
        */
       readonly isWhole: boolean;
       readonly notices: readonly string[];

@@ -4,6 +4,6 @@
 import { totalmem } from "node:os";
 import { type Bytes, bytes } from "../../../config/runtime/units.ts";
 
-/** The available memory, and on macOS the total. */
+/** Returns the machine's available memory. On macOS it returns the total memory instead. */
 export const usableMemory = (platform: NodeJS.Platform = process.platform): Bytes =>
   bytes(platform === "darwin" ? totalmem() : process.availableMemory());
