@@ -5,7 +5,10 @@ import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { decodeText, encodingOf } from "../../input/decode-text.web.ts";
 import { replaceFile } from "../../input/replace-file.node.ts";
 
-/** Appends to a file, which is created if it is missing. Throws on a file system error, or on damaged UTF-16. */
+/**
+ * Appends lines to a file, creating it if needed. A UTF-16 file is first rewritten as UTF-8, and the result is then
+ * `converted`. Throws if decoding or writing fails.
+ */
 export function appendLines(file: string, lines: readonly string[]): "appended" | "converted" {
   let bytes = existsSync(file) ? readFileSync(file) : Buffer.alloc(0);
   const isConverted = encodingOf(bytes) !== "utf-8";

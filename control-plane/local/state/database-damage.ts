@@ -41,7 +41,10 @@ export function planForDatabases(damaged: readonly DamagedDatabase[], soundLogs:
   return { kind: "move-aside", notices: damaged.map(noticeOf) };
 }
 
-/** The path to move away to start a new log: the database's folder, or the file in place of a folder. */
+/**
+ * The folder that the user must move away to discard a damaged database. If a plain file has taken the folder's place,
+ * returns that file.
+ */
 const folderOf = (file: string): string => (file.endsWith(".sqlite") ? file.slice(0, file.lastIndexOf("/")) : file);
 
 function noticeOf({ region, file, holds, detail }: DamagedDatabase): string {
@@ -53,9 +56,8 @@ function noticeOf({ region, file, holds, detail }: DamagedDatabase): string {
 }
 
 /**
- * Whether SQLite's extended result code (https://sqlite.org/rescode.html) means a failing or full disk. SQLite creates
- * a file next to a database to read it, so such a code says nothing about the database, and an undamaged log must not
- * be replaced.
+ * Whether an SQLite result code (https://sqlite.org/rescode.html) means a failing or full disk. The database may then
+ * be intact, and must not be replaced: even reading it makes SQLite create a file.
  */
 export const isDiskError = (code: number): boolean => [SQLITE_IOERR, SQLITE_FULL].includes(code & 0xff);
 const SQLITE_IOERR = 10;

@@ -14,7 +14,7 @@ export interface RunSettings {
   readonly originUrls?: readonly string[];
   /** The front door's port in this run. */
   readonly frontDoor: number;
-  /** The example origin's port in this run; its copy has the next one. */
+  /** The port of the example origin. Its second server listens on the next port. */
   readonly exampleOriginPort: number;
 }
 
@@ -38,8 +38,8 @@ export interface RunRecord {
   /** The URL of the proxy that leads to the origin without the CDN, for measurements. Absent until the run is ready. */
   readonly direct?: string;
   /**
-   * The origin that `direct` leads to; only set if distances are emulated. `assumedIn` is its region if it has no
-   * `place`.
+   * The origin that benchmarks reach without the CDN; only set if distances are emulated. If its location is not
+   * configured, it is assumed to be in the region `assumedIn`.
    */
   readonly distantOrigin?: { readonly hostname: string; readonly assumedIn?: RegionId };
   /** The launcher's own endpoint (admin.node.ts), which requires the admin token. Absent until the run is ready. */
@@ -81,7 +81,7 @@ const damaged = (detail: string) => ({ kind: "damaged", detail }) as const;
  */
 const SECRET = /^[\w\-.~+/]{16,512}=*$/;
 
-/** Validates the file with the admin token or the cluster key. */
+/** Validates the text of a secret's file: the admin token or the cluster key. */
 export function checkSecret(text: string): CheckedFile<string> {
   const secret = text.trim();
   if (secret === "") return { kind: "empty" };
