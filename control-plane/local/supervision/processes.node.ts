@@ -73,8 +73,8 @@ function isZombie(pid: number): boolean {
 }
 
 /**
- * Whether the launcher of a recorded run is still running. Pids are reused, so either the process must have started
- * before the record was written, or, since clocks are adjusted, it must respond with the installation's token.
+ * Whether the launcher of a recorded run is still running. Pids are reused, so the process must be older than the
+ * record. A clock change can defeat that test, so a launcher that accepts `token` counts too.
  */
 export async function isRunning(run: RunRecord, token: string | undefined): Promise<boolean> {
   const processes = await listProcesses();

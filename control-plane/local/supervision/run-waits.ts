@@ -6,7 +6,10 @@ import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Waits } from "../../../config/runtime/time/waits.ts";
 
 export interface WaitsPorts {
-  /** The timeout mode, if the regions' script has a fixed one, as in tests. No mode is then sent to the regions. */
+  /**
+   * Set if the regions' Worker itself decides whether calls time out, as in tests. The launcher then sends them no such
+   * setting.
+   */
   readonly fixed: Waits | undefined;
   /** Whether a region is down, or a fault has been caused in a region or a link. */
   readonly hasFault: () => boolean;
@@ -18,7 +21,10 @@ export interface WaitsPorts {
 
 export class RunWaits {
   readonly #ports: WaitsPorts;
-  /** The latest send of the timeout mode to each region. The next send waits for it, to keep their order. */
+  /**
+   * The latest message to each region that turns its timeouts on or off. The next message waits for it, to keep the
+   * order.
+   */
   readonly #sent = new Map<RegionId, Promise<void>>();
   #experiments = 0;
 
@@ -45,8 +51,8 @@ export class RunWaits {
   }
 
   /**
-   * Turns on the timeouts of a deployment until `ended` resolves. Resolves once the regions have them. They must be on
-   * before a fault begins, or a request in progress would wait until the fault ends.
+   * Makes the local regions time out as deployed ones do, until `ended` resolves. Resolves once the regions are
+   * informed. Call it before injecting a fault, or requests in progress would hang until the fault ends.
    */
   duringExperiment(ended: Promise<unknown>): Promise<void> {
     this.#experiments += 1;
