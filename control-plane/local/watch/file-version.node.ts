@@ -98,7 +98,10 @@ export const applySaved = (cluster: Cluster, { settings, savedAt }: SavedSetting
     }
   });
 
-/** Decides between the file and an applied version at a start, and returns the notices. Never rejects. */
+/**
+ * When `up` starts, puts the configuration file or the last applied version into effect, whichever is newer. Returns
+ * notices for the user. Never rejects.
+ */
 export const settleAtStart = (cluster: Cluster, file: SavedSettings, start: LastStart): Promise<readonly string[]> =>
   withClient(cluster, async (client) => {
     const state = await withoutOlderCanary(client, file.savedAt);

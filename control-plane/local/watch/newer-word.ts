@@ -22,9 +22,9 @@ export const appliedAfter = (
   versions.find((one) => one.id === id && one.comment !== SAVED_COMMENT && Date.parse(one.at) > savedAt);
 
 /**
- * Returns the applied version that wins over the file at a start; undefined if the file wins. Only a save since the
- * `last` start counts, because that start has dealt with earlier ones. Without `last`, no save counts: releases that
- * recorded no start promised that a version lasts until the file's routes or origins differ.
+ * Returns the applied version that a starting run should use; undefined if it should use its configuration file.
+ * `savedAt`, the file's time, counts only if it is after the `last` start. Without `last`, it is ignored: older
+ * releases recorded no start, and kept a version until the file's routes or origins changed.
  */
 export function holdingAtStart(
   state: History,
