@@ -20,8 +20,8 @@ import type { Cluster } from "../local/cluster.node.ts";
 const QUIET_MILLIS = 10_000;
 const RETRY_MILLIS = 10;
 /**
- * The limit of all advances of a run together: a hundred years. A test that passes milliseconds instead of seconds soon
- * exceeds it.
+ * How far a test may move the CDN's clocks ahead in total: a hundred years. A test that passes milliseconds instead of
+ * seconds soon exceeds it.
  */
 const MAX_SECONDS = 100 * 365 * 86_400;
 

@@ -6,9 +6,9 @@
 import { inspect } from "node:util";
 import { isSlip } from "../../config/runtime/text/slip.ts";
 
-/** The options that tests use most, whose misspellings are refused. */
+/** The most common options. A misspelling of one throws, whereas any other unknown option only warns. */
 const COMMON = ["from", "status", "method", "headers", "body", "since"];
-/** The other options of `fetch`, with those of Node, Workers and Next.js. */
+/** The options of `fetch` besides `method`, `headers` and `body`, including those of Node, Workers and Next.js. */
 const OF_FETCH =
   "cache credentials integrity keepalive mode priority redirect referrer referrerPolicy signal window dispatcher duplex cf next";
 

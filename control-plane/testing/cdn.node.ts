@@ -45,7 +45,10 @@ const REQUESTS_UNTIL_HIT = 6;
 export interface VisitorOptions {
   /** Where the visitor is: a country such as "JP", an IP address, or "latitude,longitude". By default at the first region. */
   readonly from?: string | undefined;
-  /** Replaces members of `request.cf` for your own code, as in `{ city: "Kyoto" }`. Its `country` also stands for `from`. */
+  /**
+   * Replaces members of `request.cf` for your own code, as in `{ city: "Kyoto" }`. A `country` also sets the visitor's
+   * location, unless the option `from` does.
+   */
   readonly cf?: object | undefined;
 }
 

@@ -24,7 +24,7 @@ interface Run extends TestRun {
 }
 let run: Run | undefined;
 
-/** The calls of the test's stubs that the test has not responded to yet. */
+/** The pending calls to bindings that the test has mocked, by id. Each function receives the test's reply. */
 const stubCalls = new Map<number, (outcome: StubReply["outcome"]) => void>();
 let lastCall = 0;
 

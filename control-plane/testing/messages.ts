@@ -14,20 +14,26 @@ export interface Control {
   readonly token: string;
 }
 
-/** Starts a site that needs the control API's address and token. Returns its address, or nothing if that is configured. */
+/**
+ * Starts a site that needs the control API's address and token. Returns the site's address, or nothing to keep the
+ * configured origin.
+ */
 // biome-ignore lint/suspicious/noConfusingVoidType: a function without `return` has this type
 export type StartSite = (control: Control) => string | URL | void | Promise<string | URL | void>;
 
 export interface CdnOptions {
   /** The path of a configuration, or one as `defineConfig` takes it. By default the project's. */
   readonly config?: string | ConfigInput | undefined;
-  /** Replaces the address (scheme, host and port) of every origin, or of each named one. A function runs before the CDN starts. */
+  /**
+   * Replaces the address (scheme, host and port) of every origin, or of each named one. Or pass a function that starts
+   * your site and returns its address; it runs before the CDN starts.
+   */
   readonly origin?: string | URL | Readonly<Record<string, string | URL>> | StartSite | undefined;
   /** The regions to run; by default all that are configured. Each is a process, so fewer start faster. */
   readonly regions?: readonly RegionId[] | undefined;
   /**
-   * Variables and secrets, as texts or JSON values. They replace those of wrangler's files and of the environment. An
-   * object with methods replaces a binding, such as a service, and runs in the test. A function is that object's `fetch`.
+   * Variables and secrets, as texts or JSON values. They override wrangler's files and the environment. To mock a
+   * binding, pass an object with methods, which run in the test's process. A function `f` is short for `{ fetch: f }`.
    */
   readonly env?: Readonly<Record<string, unknown>> | undefined;
 }
@@ -37,7 +43,7 @@ export interface RunOptions extends CdnOptions {
 }
 
 export interface Started extends RunAddresses {
-  /** The types of the binding server's bindings, by name. */
+  /** The type of each emulated binding of the team's own code, by the binding's name. */
   readonly bindings: Readonly<Record<string, string>>;
 }
 
@@ -69,7 +75,10 @@ export type Question =
   | { readonly kind: "advance"; readonly seconds: number }
   | { readonly kind: "begin-outage"; readonly fault: string }
   | { readonly kind: "end-outage"; readonly fault: string }
-  /** Purges only if a region is lost (missed-purges.node.ts). Otherwise the test's process sends the purge itself. */
+  /**
+   * Tells the launcher to purge without waiting for regions that are down (missed-purges.node.ts). If none is down, it
+   * does nothing, and the test's process sends the purge.
+   */
   | { readonly kind: "purge-in-outage"; readonly request: Omit<PurgeRequest, "dryRun"> };
 
 /** The launcher's result for each kind of `Question`. */

@@ -30,7 +30,7 @@ export class Outages {
     this.#cluster = cluster;
   }
 
-  /** The regions that can store no purge now. */
+  /** The regions that currently miss purges, because the test has killed them or filled their disks. */
   get lostRegions(): readonly string[] {
     return [...this.#faults.keys()].flatMap(lostBy);
   }

@@ -28,7 +28,10 @@ export interface TestRun {
   readonly bindings: Started["bindings"];
 }
 
-/** The ports that `reserveControl` has claimed, whose control address the test's site already knows. */
+/**
+ * The ports that `reserveControl` has claimed. The CDN must use them, because the test has already been told the
+ * control API's address.
+ */
 let reserved: PortPlan | undefined;
 
 /**
