@@ -10,8 +10,8 @@ import { wranglerFile } from "../package/wrangler-file.node.ts";
 import { processMachine } from "./deploy.node.ts";
 
 /**
- * The settings of the environment that sets this control host, such as staging. Otherwise those of the one that
- * wrangler selects.
+ * Finds the environment in wrangler.toml, such as staging, that has `controlHost`, and returns its settings. Falls back
+ * to the environment that wrangler selects.
  */
 function settingsFor(controlHost: string | undefined): PlatformSettings {
   const selected = processMachine.settings(undefined);

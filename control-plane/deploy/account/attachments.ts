@@ -57,8 +57,8 @@ export function describeRecord(host: string, { zones }: AccountHosts): string[] 
 }
 
 /**
- * The new custom domains of wrangler.toml that may replace a DNS record or another domain, because the account's
- * records or domains could not be read.
+ * The new custom domains in wrangler.toml that could not be checked for conflicts. Setting them might overwrite an
+ * existing DNS record or domain.
  */
 export const uncheckedDomains = (
   { attachments, lookedUp, gaps }: AccountHosts,

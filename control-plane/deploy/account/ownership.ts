@@ -21,7 +21,8 @@ export interface ProjectHosts {
   readonly settings: PlatformSettings;
   readonly controlHost: string | undefined;
   /**
-   * The hosts in the project's configuration, including its origins. They count only while wrangler.toml has no routes.
+   * The hosts in the project's configuration, including its origins. If wrangler.toml has no routes, a Worker that
+   * serves one of them counts as the project's.
    */
   readonly named: readonly string[];
 }

@@ -3,7 +3,7 @@
 // are those of docs/reference/deploying.md.
 
 /**
- * The names of token permissions, for messages. They say "all Workers" because no role for single Workers may list
+ * The permissions of Cloudflare's API tokens, as messages name them. A token needs "all Workers", or it cannot list
  * custom domains.
  */
 export const PERMISSIONS = {

@@ -55,7 +55,7 @@ export async function firstPage(start: string, query: string, fetchHost: FetchHo
 export const statusOf = (page: FirstPage | undefined): number | undefined =>
   page === undefined || page.isLoop || "error" in page.response ? undefined : page.response.status;
 
-/** The error message for a first page whose status has become an error. */
+/** The message for a home page that worked before the deployment, and has an error status after it. */
 function describeChange(before: number, now: number): string {
   const advice = now < 500 ? ": check the origin's url and host, and that no firewall refuses Workers" : "";
   return `its first page responded with ${before} before, and with ${now} through this deployment${advice}`;

@@ -18,10 +18,13 @@ import { hostConnector } from "./arrival.node.ts";
  * for a person's input.
  */
 const RUN_TOKEN_MILLIS = 3_600_000;
-/** How long a first page may take. Cloudflare gives up a connection to an origin after 19 seconds. */
+/** The timeout for prefetching a site's home page. It outlasts Cloudflare's 19 seconds for connecting to an origin. */
 const FIRST_PAGE_MILLIS = 30_000;
 
-/** A token for this run, and wrangler's options that give its digest to the new version. */
+/**
+ * Creates a temporary API token for `deploy` itself. `options` makes wrangler upload the token's digest with the
+ * Worker.
+ */
 export function makeRunToken(): { readonly token: string; readonly options: readonly string[] } {
   const { token, record } = makeToken({ name: "", scopes: [] });
   return { token, options: ["--var", `${RUN_TOKEN_VARIABLE}:${record.sha256}:${Date.now() + RUN_TOKEN_MILLIS}`] };

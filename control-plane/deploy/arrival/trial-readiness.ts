@@ -39,7 +39,7 @@ export interface ExpectedTrial {
   readonly site: string;
   readonly control: string;
   readonly version: string;
-  /** The URL of a page's origin, if that is outside the trial. */
+  /** Returns the URL of the origin that serves `page`; undefined for the built-in example shop. */
   readonly originOf?: (page: string) => string | undefined;
 }
 
@@ -61,7 +61,7 @@ export type TrialReadiness =
 interface Finding {
   readonly kind: "pending" | "broken";
   readonly cause: string;
-  /** What the user can do. Absent if Cloudflare is probably still spreading the Worker. */
+  /** What the user can do. Absent if the new Worker is probably still propagating through Cloudflare's network. */
   readonly advice?: string | undefined;
 }
 
@@ -119,7 +119,9 @@ async function checkOnce(
   return findingInPage(site, page, originOf?.(page.url));
 }
 
-/** What is wrong with the first page, after both hosts have confirmed their version. */
+/**
+ * Returns the problem with a trial's home page, if any. Called once the site and the control API run the new version.
+ */
 function findingInPage(site: string, page: FirstPage, origin: string | undefined): Finding | undefined {
   const { url, response } = page;
   if ("error" in response && response.code === "UND_ERR_HEADERS_TIMEOUT") {
@@ -141,7 +143,10 @@ function findingInPage(site: string, page: FirstPage, origin: string | undefined
   };
 }
 
-/** Looks for a cache hit. If Cloudflare responds to any request instead of the trial, the trial is still pending. */
+/**
+ * Requests pages to show a cache hit. Returns `pending` if any response comes from Cloudflare and not from the trial's
+ * Worker.
+ */
 async function seekSteadyHit(site: string, ports: HitPorts): Promise<Finding | (TrialReadiness & { kind: "ready" })> {
   let finding: Finding | undefined;
   const visit: HitPorts["visit"] = async (url, headers) => {

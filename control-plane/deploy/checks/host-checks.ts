@@ -145,8 +145,8 @@ function checkSites(settings: PlatformSettings, config: Config, { routes, contro
 }
 
 /**
- * The URL of the origin whose pages `host` gets only because a route matches all hosts. Undefined if the configuration
- * names the host, or the origin is contacted under that name.
+ * If `host` is served only by a catch-all route, returns the URL of that route's origin. Undefined if the configuration
+ * names `host`, or if the origin receives it as `Host`.
  */
 export function borrowedOrigin(host: string, { routes, origins, aliases }: Config): string | undefined {
   const general = routes.findLast(({ match }) => match.hosts === undefined);
@@ -161,8 +161,8 @@ export function borrowedOrigin(host: string, { routes, origins, aliases }: Confi
 }
 
 /**
- * Warns if hosts that are newly routed to Meridian (`taken`) will show another host's pages. A deployment's only host
- * is exempt, since its origin may just have another name. Among several, each may have had its own site or redirect.
+ * Warns that newly routed hosts (`taken`) will show the catch-all route's origin, which replaces any site or redirect
+ * that they have today. A deployment's only host gets no such warning: its origin may just have another name.
  */
 export function describeFurtherHosts(
   taken: readonly PublicRoute[],

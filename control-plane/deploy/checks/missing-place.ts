@@ -14,8 +14,8 @@ export interface MissingPlace {
 }
 
 /**
- * Lists the origins that lack `place` and `shield`, if several regions could be their shield. A Worker needs neither:
- * it runs where it is called.
+ * Lists the origins that lack `place` and `shield`, if several regions could be their shield. An origin that is a
+ * Worker is left out, because it runs wherever it is called.
  */
 export const missingPlaces = (config: Config, settings: PlatformSettings = {}): MissingPlace[] =>
   shieldedOrigins(config).flatMap(({ name, origin, regions: [shield] }) => {

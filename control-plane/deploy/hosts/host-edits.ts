@@ -118,7 +118,10 @@ export function jsonWithHosts(text: string, { routes, accountId, controlVariable
   return withMembers(text, JSON_OPENING, [...account, '"workers_dev": false', `"routes": [${list}]`]);
 }
 
-/** The configuration with `controlHost`; undefined if its object is not written out where it is exported or defined. */
+/**
+ * Adds `controlHost` to the text of a configuration file. Undefined unless the text is JSON, or has `export default {`
+ * or `defineConfig({`.
+ */
 export function configurationWithControlHost(text: string, host: string): string | undefined {
   const opening = /^(?![ \t\uFEFF]*(?:\/\/|\/?\*)).*?(?:\bexport default\s*|\bdefineConfig\(\s*)\{/m;
   return (

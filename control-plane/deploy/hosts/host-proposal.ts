@@ -50,9 +50,9 @@ export interface NoProposal {
 }
 
 /**
- * Whether `deploy` should ask for an environment's hosts. It does not if there is a route, or if `workers_dev = false`
- * without `routes` leaves them to Cloudflare's dashboard. In the main environment, any `routes` or `workers_dev` is the
- * user's choice, because `init` writes neither there.
+ * Whether `deploy` should ask the user for the site's hosts, because wrangler.toml has no routes. `workers_dev = false`
+ * without `routes` means that Cloudflare's dashboard manages them. In the main environment, any value of either setting
+ * prevents the question, because `init` writes none.
  */
 export function lacksHosts(settings: PlatformSettings): boolean {
   const { environment, routes, workers_dev } = settings;
@@ -100,8 +100,8 @@ export function controlNames(config: Config, settings: PlatformSettings, zone: s
 }
 
 /**
- * How a host is served, according to the account; undefined if only a request can tell. An origin without its own DNS
- * record may have a wildcard record.
+ * How a host is served, according to the account; undefined if only a request can tell. That includes an origin's host
+ * without a DNS record, since a wildcard record may cover it.
  */
 export function recordedState(hosts: AccountHosts, host: string, config: Config): HostState | undefined {
   if (hosts.attachments.some((one) => one.kind === "domain" && hostPattern(one) === host)) return "proxied";
@@ -111,9 +111,9 @@ export function recordedState(hosts: AccountHosts, host: string, config: Config)
 }
 
 /**
- * Whether a host whose DNS records cannot be read is assumed not to exist yet. Such a host is not requested: resolvers
- * would remember it as missing for half an hour (RFC 2308). Only a named environment's hosts are assumed new, except
- * origins, the zone's apex and its `www`.
+ * Whether to assume that a host does not exist yet, when its DNS records cannot be read. A test request would make
+ * resolvers remember it as missing for half an hour (RFC 2308). True only in an environment such as staging, and never
+ * for an origin, the zone's apex or `www`.
  */
 export function isPresumedNew(
   hosts: AccountHosts,
@@ -136,7 +136,7 @@ const ownerOf = ({ worker }: Attachment): string =>
 const rivalsOn = ({ attachments }: AccountHosts, host: string, { name }: PlatformSettings): Attachment[] =>
   attachments.filter((one) => one.worker !== name && coversHost(one, host));
 
-/** Why no Worker of this account can get a host's requests, if its zone shows that. */
+/** Returns an error message if a host has no active zone in the account, so that no Worker can serve it. */
 export function whyNoZone(hosts: AccountHosts, host: string): string | undefined {
   const zone = zoneOf(hosts, host);
   if (zone === undefined) return `${host} is in no zone that this login can see in the account.`;

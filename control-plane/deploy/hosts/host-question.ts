@@ -11,10 +11,11 @@ export interface HostQuestion<Proposal> {
   /** The hosts to propose first. */
   readonly likely: readonly string[];
   /**
-   * Makes a proposal for `hosts`. `routed` are those that the person entered as `host/*`, which says that they exist.
+   * Proposes Cloudflare routes for the site's `hosts`. `routed` lists the hosts that the user entered as `host/*`, to
+   * say that they have DNS records.
    */
   readonly propose: (hosts: readonly string[], routed: readonly string[]) => Promise<Proposal | NoProposal>;
-  /** The prompt for a host, shown while there is no proposal. */
+  /** The prompt that asks for the site's host, when there are no routes to confirm. */
   readonly prompt: string;
 }
 

@@ -20,11 +20,11 @@ import type { LiveWorker } from "../account/what-is-live.ts";
 /** The routes that a deployment sets with the upload, and those that it adds after checking the new version. */
 export interface RoutePlan {
   /**
-   * The site's new routes and domains, which are held back until after the upload. If there are none, the upload sets
-   * the file's routes.
+   * The site's new routes and domains, which are added only after the uploaded Worker has been checked. If there are
+   * none, the upload uses wrangler.toml's routes.
    */
   readonly held: readonly PublicRoute[];
-  /** The routes that the upload sets. */
+  /** The Cloudflare routes that are set together with the Worker's upload. */
   readonly first: readonly WrittenRoute[];
   /** The routes to set once the new version has been checked: `first` and `held`. */
   readonly all: readonly WrittenRoute[];

@@ -17,8 +17,9 @@ const changesShape = z.object({
 });
 
 /**
- * Says why new custom domains are unsafe to set without a terminal; no lines if they are safe. For domains that could
- * not be checked, it requests the preview that wrangler shows to a person. That may fail unless the Worker exists.
+ * Returns errors if a new custom domain might replace a DNS record or another Worker's domain. Without a terminal,
+ * wrangler would do that unasked. The check uses Cloudflare's preview of the change, which may fail unless the Worker
+ * exists.
  */
 export async function whyDomainsAreUnsafe(
   { id, call }: Account,

@@ -39,19 +39,19 @@ export interface Taking {
   readonly account: Account;
   readonly config: Config;
   readonly settings: PlatformSettings;
-  /** The Worker before this run. */
+  /** The Worker's state before this deployment. */
   readonly before: LiveWorker;
   readonly plan: RoutePlan;
   /** The URLs to check for the site's new routes. */
   readonly targets: readonly HostTarget[];
   readonly expected: ExpectedDeployment;
-  /** Purges and prefetches through the control API. Absent if this machine cannot call one. */
+  /** The client for purging and prefetching before the routes are added. Absent if the control API cannot be called. */
   readonly rehearsal: Rehearsal | undefined;
   readonly interrupt: AbortSignal;
 }
 
 export interface TakingPorts {
-  /** Makes requests and pauses, which `signal` can abort. */
+  /** Returns the network and the clock for checking hosts. `signal` aborts their requests and waits. */
   readonly portsFor: (signal?: AbortSignal) => ArrivalPorts;
   /** Replaces the Worker's routes. After a failure, some may still have been set. */
   readonly setRoutes: (
@@ -131,8 +131,8 @@ const whyNoApi = (settings: PlatformSettings, config: Config): string =>
   ingressOf(settings, config).controlHost ? "no control API was reached" : "there is no controlHost";
 
 /**
- * Purges the new hosts' old pages. Returns the reasons not to add the routes: a host that cannot reach the Worker, or a
- * failed purge of a host that the previous version listed.
+ * Purges the hosts that are about to be routed to Meridian, and returns any reasons not to route them. One is a host
+ * that cannot reach the Worker. Another is a failed purge of a host that was in the last deployment's routes.
  */
 async function obstaclesTo(
   { config, settings, before, plan, targets, expected, rehearsal, interrupt }: Taking,
@@ -168,8 +168,8 @@ async function obstaclesTo(
 }
 
 /**
- * Prefetches a host's first page through Meridian. That skips the zone's rules, so a worse status than before is only a
- * warning.
+ * Prefetches a host's home page, to test that Meridian reaches the origin. An error status is only a warning: a
+ * prefetch bypasses the zone's rules, so visitors may get another response.
  */
 async function rehearse(
   { name, url }: HostTarget,

@@ -10,7 +10,10 @@ import { parseJson } from "../../../config/runtime/parse-json.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
 import { runWrangler } from "../wrangler/wrangler.node.ts";
 
-/** wrangler's result. It also exits with 0 if the user declines one of its questions: that is `failed` too. */
+/**
+ * The result of `wrangler deploy`. If the user declines one of wrangler's questions, the result is `failed` despite
+ * exit code 0.
+ */
 export type UploadResult =
   | { readonly kind: "deployed"; readonly version: string; readonly targets: readonly string[] }
   | { readonly kind: "failed"; readonly code: unknown };

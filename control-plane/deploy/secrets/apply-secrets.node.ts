@@ -17,7 +17,10 @@ type ApplySecrets = () => Promise<string[]>;
 const describeDelay = (settings: PlatformSettings): string =>
   `A changed secret takes up to five minutes to reach busy regions. To apply it now:  npx meridian deploy${environmentOption(settings)}`;
 
-/** Notes the live version, before wrangler changes a secret. */
+/**
+ * Call this before wrangler changes a secret. It notes the Worker's live version, and returns a function that restarts
+ * the regions with the next version.
+ */
 export async function watchSecrets(account: Account, settings: PlatformSettings): Promise<ApplySecrets> {
   const { name = "" } = settings;
   const before = await liveWorker(account, name);

@@ -7,8 +7,8 @@ import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 const DISK_MIB = 128;
 
 /**
- * The usual number of a trial's regions. An idle region costs requests to each of the others, and three still have a
- * majority if one is lost.
+ * The usual number of regions in a trial. More would cost requests, since even idle regions call each other. Three keep
+ * a majority if one is lost.
  */
 const REGION_COUNT = 3;
 const SPREAD: readonly string[] = ["enam", "weur", "apac"];

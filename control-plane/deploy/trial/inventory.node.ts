@@ -21,7 +21,7 @@ export interface Inventory {
   readonly record: TrialRecord | undefined;
   /** The trial's Workers that a command may delete. A site comes before its control Worker. */
   readonly own: readonly string[];
-  /** Workers that are not deleted, because they are the trial of the project from which this one was copied. */
+  /** Trial Workers that must not be deleted, because this folder is a copy and they belong to the original project. */
   readonly spared: readonly string[];
   /** The Workers that have a trial's name, but are not trials. */
   readonly foreign: readonly string[];
@@ -54,7 +54,7 @@ export async function findTrial(
   return { project, recordFile, record, own, spared, foreign };
 }
 
-/** Says that a trial stays public because another folder deployed it. */
+/** Tells the user that a trial was not deleted, because it belongs to a project in another folder. */
 export function describeSpared({ spared, record }: Inventory): string[] {
   if (spared.length === 0 || record === undefined) return [];
   const { site } = trialNames(record.project);

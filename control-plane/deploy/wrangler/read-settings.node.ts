@@ -12,9 +12,9 @@ import { wrangler } from "./library.node.ts";
 import { selectionFor } from "./wrangler-variables.node.ts";
 
 /**
- * The settings that `wrangler deploy` would use, with `option` as its `--env` or without one. Throws if the file is
- * invalid, or lacks the environment of `option`. An unknown `CLOUDFLARE_ENV` may be meant for the site's own Worker, so
- * it gives the main environment's settings. `deploy` then refuses, and `doctor` still runs.
+ * The settings that `wrangler deploy` would use, with `option` as its `--env`. Throws if the file is invalid, or lacks
+ * that environment. An unknown `CLOUDFLARE_ENV` may be meant for another Worker, so the main environment is returned.
+ * `doctor` then still runs, and `deploy` refuses through `whyNotSelected`.
  */
 export function selectedSettings(option: string | undefined): PlatformSettings {
   const { environment, named, variables } = selectionFor(option);
