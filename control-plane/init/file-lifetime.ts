@@ -16,8 +16,8 @@ export const FILE_NOTES = {
 } as const;
 
 /**
- * The TTL setting for the route for files, if they need one. `assetSeconds` overrules `max-age=0`, so it needs the
- * owner's consent. It is not used if the files have no validators, since it would give them no hits.
+ * Chooses the TTL setting for static files; undefined if none is needed. `assetSeconds` overrules `max-age=0`, so it
+ * needs the owner's consent (`cachePages`). It also needs files with validators.
  */
 export function fileSettingFor(
   seen: readonly Seen[],

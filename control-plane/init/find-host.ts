@@ -69,9 +69,9 @@ function suggestedHost({ host, page }: FirstPage, start: URL): string | undefine
 }
 
 /**
- * Whether `next`, a visit with a suggested host, reached the same site as `last`. A redirect to another host and path
- * may lead elsewhere, such as to a login service, and a server may respond for any name. So the site must repeat that
- * redirect under the new host, and the host must be local or appear in its page.
+ * Whether two visits with different `Host` headers reached the same site. If `last` was redirected to another host and
+ * path, the target may be a login service. `next` must then get the same redirect, and its host must be local or appear
+ * in its page.
  */
 function isSameSite(last: FirstPage, next: FirstPage, { protocol }: URL): boolean {
   const site = `${protocol}//${last.host}`;

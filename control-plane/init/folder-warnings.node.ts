@@ -9,13 +9,19 @@ import { viteBaseOf } from "./programs.ts";
 import type { FetchSite } from "./seen.ts";
 import type { SiteSurvey } from "./survey.ts";
 
-/** The file that is requested as a test. It always lies beside the token, and is no secret. */
+/**
+ * The file that `init` requests to test whether the site's server exposes `.meridian/`. It always exists there, and is
+ * no secret.
+ */
 const HARMLESS = ".meridian/.gitignore";
 
 const IN_VITE =
   'Add "**/.meridian/**" to server.fs.deny in Vite\'s settings. That list replaces the default, so repeat ".env", ".env.*" and the others.';
 
-/** A warning if the site's server serves `.meridian/` of `folder`, or if Vite would once it is started there. */
+/**
+ * Warns if the site's server exposes the secrets in `.meridian/`. Also warns if `folder` has Vite settings that would
+ * expose them.
+ */
 export async function servedState(
   fetchSite: FetchSite,
   survey: SiteSurvey,

@@ -12,8 +12,8 @@ import type { SiteSurvey } from "./survey.ts";
 const COMPARED_PAGES = 3;
 
 /**
- * How a site recognizes phones. `by-device`: Meridian's generic `User-Agent` for phones gets the mobile page.
- * `by-browser`: only a real browser's does.
+ * How a site recognizes phones. `by-device`: the one `User-Agent` that Meridian sends for all phones gets the mobile
+ * page. `by-browser`: the site needs a real phone's `User-Agent`.
  */
 export type MobileTheme = "by-device" | "by-browser";
 

@@ -35,7 +35,10 @@ const linksTo = (page: Seen, host: string): boolean =>
 const pathsIn = (page: Seen): readonly string[] =>
   referencesIn(page).flatMap((link) => resolved(link, "http://relative.invalid")?.pathname ?? []);
 
-/** Whether two responses come from one site. For an unknown name, a server with several sites gives its default one. */
+/**
+ * Whether two responses seem to come from the same site. For an unknown `Host`, a server may return another of its
+ * sites.
+ */
 function isAlike(one: Seen, other: Seen | undefined): boolean {
   if (other?.status !== one.status || other.headers["content-type"] !== one.headers["content-type"]) return false;
   const [paths, others] = [pathsIn(one), new Set(pathsIn(other))];
@@ -44,8 +47,8 @@ function isAlike(one: Seen, other: Seen | undefined): boolean {
 }
 
 /**
- * The host that a site's login library is configured with; undefined if it follows each request's `Host`, or none is
- * found.
+ * Returns the host that is fixed in the settings of the site's login library. Undefined if no such library is found, or
+ * if the library uses each request's `Host`.
  */
 export async function fixedLoginHost(fetchSite: FetchSite, host: string, door: string): Promise<string | undefined> {
   const fetchFromServer: FetchFromServer = (path, name) => fetchSite(path, { host: name }).catch(() => undefined);
@@ -54,8 +57,8 @@ export async function fixedLoginHost(fetchSite: FetchSite, host: string, door: s
 }
 
 /**
- * Finds the source of the host in a site's URLs. `seen` are its responses for `host`, and `door` is the front door's
- * host, which visitors use.
+ * Finds out how a site chooses the host in its own links: from `Host`, from `X-Forwarded-Host` or from a setting.
+ * `seen` are its responses for `host`. `door` is the local CDN's host.
  */
 export async function namingOf(
   fetchSite: FetchSite,

@@ -78,13 +78,13 @@ const VERCEL =
 const makesAddressesFromHost = ({ naming, takesDoor }: SiteSurvey, { programs }: Recognized): boolean =>
   naming === "host" || (naming === "relative" && takesDoor && programs.has("Django"));
 
-/** Whether the site is configured with this host. */
+/** Whether the site's own base URL seems to have this host, judging by its login library or else by its pages. */
 const isConfiguredAs = ({ loginHost, seen }: SiteSurvey, host: string): boolean =>
   loginHost === undefined ? seen.some((one) => mentions(one, host)) : loginHost === host;
 
 /**
- * The front door's host with `localhost` instead of 127.0.0.1. The local run replaces that name in `Origin`, so a site
- * that expects it needs a fixed `host`.
+ * The local CDN's host, spelled with `localhost`. A local run rewrites `Origin` to the origin's `Host`, so a site that
+ * expects this spelling needs it as its `host` setting.
  */
 const aliasOf = (door: string): string => door.replace("127.0.0.1", "localhost");
 
@@ -113,7 +113,7 @@ function originHeaderFor(survey: SiteSurvey, { framework }: Recognized): "host" 
   return framework === "next" && seen.some(({ headers }) => headers["x-vercel-id"] !== undefined) ? "host" : undefined;
 }
 
-/** What to do about a login that is configured with another address than the CDN's. */
+/** Warns if the site's login library, better-auth, has a base URL other than the local CDN's address. */
 function loginWarnings({ start, door, loginHost }: SiteSurvey): readonly string[] {
   if (loginHost === undefined || [door, aliasOf(door)].includes(loginHost)) return [];
   return [
@@ -122,8 +122,8 @@ function loginWarnings({ start, door, loginHost }: SiteSurvey): readonly string[
 }
 
 /**
- * Advice on the site's base URL, which only the owner knows. It is urgent if `init` saw a login or form that depends on
- * it.
+ * Advises the owner to check the base URL in the site's own settings, which `init` cannot see. The advice is urgent if
+ * a login or form may depend on that URL.
  */
 function openQuestion(
   survey: SiteSurvey,

@@ -16,8 +16,8 @@ const LARGE_BYTES = 300 * KiB;
 const bytesOf = ({ headers, body }: Seen): number => Number.parseInt(headers["content-length"] ?? body, 10);
 
 /**
- * Whether a response is a large photograph that `images` would resize. That goes by the path's ending, which
- * `/_next/image` lacks.
+ * Whether a response is a large photograph that the setting `images` would resize. Only paths with an image's extension
+ * count, so `/_next/image` does not.
  */
 const isLargePhotograph = (one: Seen): boolean =>
   one.status === 200 &&

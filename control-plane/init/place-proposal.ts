@@ -47,7 +47,10 @@ const NETWORKS: readonly (readonly [name: string, header: string, value?: RegExp
 /** Countries with servers on two coasts. One point for the country would be wrong for half of them. */
 const TWO_REGIONS: Readonly<Record<string, readonly RegionId[]>> = { US: ["wnam", "enam"], CA: ["wnam", "enam"] };
 
-/** The two regions of the US or Canada, as text; undefined for any other country. */
+/**
+ * For the US or Canada, names the west and east coast regions (`wnam`, `enam`) for a message; undefined for other
+ * countries.
+ */
 export const twoRegionsOf = (country: string): string | undefined =>
   TWO_REGIONS[country]?.map(regionText).join(" and ");
 
@@ -83,7 +86,10 @@ function proxyIn(seen: readonly Pick<Seen, "headers">[]): string | undefined {
     : undefined;
 }
 
-/** The nearest region's name if it is close and selects the same shield as the point; otherwise the point itself. */
+/**
+ * Returns the name of the region nearest to `point`, to write as the origin's `place`. Returns `point` itself if that
+ * region is far away, or would lead to another shield.
+ */
 function placeAt(point: Coordinates): OriginPlace {
   const region = regionNearest(point, REGION_IDS);
   const isNear = greatCircle(point, REGIONS[region].place) <= NAMED_KILOMETRES;

@@ -14,7 +14,7 @@ export interface Dialogue {
 
 const DOES_NOT_KNOW = /^(?:\?|unknown|(?:i )?don'?t know)$/i;
 
-/** Asks until the answer is a place, or says that the person knows none. */
+/** Asks the user where the origin runs, until the answer is a valid place or "don't know". */
 export async function askForPlace(proposal: PlaceProposal, { say, ask }: Dialogue): Promise<PlaceChoice> {
   const isProposed = proposal.kind === "guessed";
   say("Where does the site's server run in production? Every miss goes through the region nearest to it.");

@@ -17,7 +17,10 @@ export interface AdvisedRoute {
 
 const OWN_PATH = /\/wp-(?:admin|includes|json|login\.php)(?:\/.*)?$/;
 
-/** The folder of the WordPress to which a path belongs, which is empty at the root; undefined for other paths. */
+/**
+ * Returns WordPress's folder for one of its own paths: "/blog" for `/blog/wp-admin`, and "" for `/wp-admin`. Undefined
+ * if the path is not WordPress's.
+ */
 export const wordPressFolderOf = (path: string): string | undefined =>
   OWN_PATH.test(path) ? path.replace(OWN_PATH, "") : undefined;
 
