@@ -23,7 +23,10 @@ export async function readReplicas(client: ApiClient, id: VersionId): Promise<Re
   );
 }
 
-/** A line for each primary origin that names its replicas, and says what follows if any of these servers is `down`. */
+/**
+ * Returns one line of `status` for each primary origin. The line lists the replicas, and the consequences if a server
+ * is `down`.
+ */
 export const replicaLines = (all: Replicas, down: readonly string[]): string[] =>
   Object.entries(all).map(([primary, replicas]) =>
     [

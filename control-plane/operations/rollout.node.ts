@@ -31,8 +31,8 @@ export async function hasSiteActions(client: ApiClient): Promise<boolean> {
 }
 
 /**
- * Why these settings need no canary; undefined if they do, or if the API does not respond. A canary without visitors
- * waits for three minutes and fails.
+ * Returns a reason to skip the canary; undefined if there is none, or the API does not respond. One reason is a local
+ * run without visitors, where a canary fails after three minutes.
  */
 export async function whyNoCanary(client: ApiClient, settings: WrittenSettings): Promise<string | undefined> {
   const [state, health] = await Promise.all([client.call(ROUTES.config, {}), client.call(ROUTES.health, {})]);

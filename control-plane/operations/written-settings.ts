@@ -41,8 +41,8 @@ export function asWritten(inRun: Validated, file: WrittenSettings, validated: Va
 }
 
 /**
- * Strips the filled-in defaults from one origin or route. `written` and `validated` are absent if the local run has
- * added it.
+ * Strips the filled-in defaults from one origin or route. For an origin or route that is not in the user's file, omit
+ * `written` and `validated`.
  */
 function withoutFilled(inRun: object, defaults: object, written: unknown = {}, validated: object = {}): JsonMembers {
   const members = Object.entries(inRun).map(([name, value]) => {

@@ -7,7 +7,7 @@
 import type { Config, Route } from "../../../config/schema/schema.ts";
 import { parseHostScope } from "../../purge/scope.ts";
 
-/** A purge that removes the pages of corrected routes. */
+/** A purge that is needed because routes may have cached personal pages before their settings were fixed. */
 export interface DuePurge {
   readonly routes: readonly string[];
   /** The hosts to purge; undefined if everything must be purged. */

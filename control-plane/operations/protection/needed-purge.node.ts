@@ -11,7 +11,10 @@ import { isSaved } from "../rollout.node.ts";
 import { checkSettings } from "../written-settings.ts";
 import { duePurge } from "./corrected-routes.ts";
 
-/** Routes whose personal pages a deployment can bring back, and the command that prevents it. */
+/**
+ * Routes that may have cached personal pages, and the command that purges them. `config apply` only hides such pages
+ * under new cache keys, and a deployment restores the old keys.
+ */
 export interface NeededPurge {
   readonly routes: readonly string[];
   readonly command: string;

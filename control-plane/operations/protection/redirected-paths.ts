@@ -32,7 +32,7 @@ const rulesIn = memoizedFor((list: RedirectList): readonly Rule[] =>
   list.map((rule) => ({ from: normalizePart(rule.from), spared: sparedBy(rule) })),
 );
 
-/** The first rule for each pattern. */
+/** Indexes a list of redirects by their `from` pattern. Of duplicates, the first wins. */
 const firstRules = memoizedFor(
   (list: RedirectList): ReadonlyMap<string, Rule> =>
     new Map(

@@ -23,8 +23,8 @@ type RouteSet = bigint;
 type Patterns = readonly (readonly string[] | undefined)[];
 
 /**
- * The limit on combinations of path, host and method patterns in one step, so that a command never hangs. Beyond it,
- * any two routes are assumed to get the same request.
+ * The most combinations of path, host and method patterns that `combine` tries, so that no command hangs. Beyond it,
+ * every route is assumed to overlap every other.
  */
 const COMBINED_CLASSES = 250_000;
 
@@ -61,7 +61,8 @@ type Candidate = Route | undefined;
 const before = (route: Candidate, all: readonly Candidate[]): Candidate[] => all.slice(0, all.indexOf(route));
 
 /**
- * Whether an `earlier` route matches every request that meets the conditions of `pair`, so that none reaches the pair.
+ * Whether the `when` conditions of either route in `pair` imply those of the `earlier` route. No request can then reach
+ * both routes of the pair.
  */
 const takesAllOf = (earlier: Candidate, pair: readonly Candidate[]): boolean =>
   pair.some((route) => implies(route?.match.when, earlier?.match.when));
@@ -120,8 +121,8 @@ function requestClasses(routes: readonly Route[]): RouteSet[] | undefined {
 }
 
 /**
- * The sets of routes that a path, host or method beginning with `start` can match. Unless a pattern equals the value,
- * the longest matching prefix and suffix patterns determine the set.
+ * Lists every set of routes that one path, host or method can match together; undefined if there are too many. `start`
+ * is how all values begin, such as "/".
  */
 function classesOf(patterns: Patterns, start: string): RouteSet[] | undefined {
   const sets = new Map<string, RouteSet>();

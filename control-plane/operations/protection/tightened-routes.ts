@@ -10,12 +10,12 @@ import { layersOf } from "../../../config/schema/site-actions.ts";
 import { redirectsPathsOf } from "./redirected-paths.ts";
 import { routePairs } from "./route-pairs.ts";
 
-/** A route that is stricter in the version. */
+/** A route that is stricter after `config apply` than in the deployed configuration. */
 export interface TightenedRoute {
   readonly name: string;
   /**
-   * The names of the stricter settings. `match` means that the version has no route for some requests that this
-   * deployed route serves.
+   * The names of the stricter settings. The name "match" means that some of this route's requests have no route in the
+   * applied configuration.
    */
   readonly settings: readonly string[];
 }
@@ -37,7 +37,7 @@ export function tightenedRoutes(version: Routing, compiled: Routing): TightenedR
 const SERVER_LISTS = ["backups", "balance", "replicas", "shadow"] as const;
 type ServerList = (typeof SERVER_LISTS)[number];
 
-/** Whether a tightened setting means that the version has stopped using a server. */
+/** Whether a setting selects the servers that get a route's requests, as `origin` and `backups` do. */
 export const namesServer = (setting: string): boolean => ["origin", ...SERVER_LISTS].includes(setting);
 
 /** A route with its actions, and with the addresses of its servers in place of their names. */
@@ -59,7 +59,10 @@ function rulesOf(route: Route, { origins }: Routing): RouteRules {
   return { ...route, ...route.actions, origin: addressOf(route.origin), servers };
 }
 
-/** Whether the version still uses each server of a deployed list, in whichever role. */
+/**
+ * Whether the `applied` route still uses every server in the `deployed` route's `list`, such as its backups. A server
+ * may have moved to another list.
+ */
 function keepsServers(list: ServerList, applied: RouteRules, deployed: RouteRules): boolean {
   // A changed origin is already reported under `origin`, so its servers are not compared.
   if (applied.origin !== deployed.origin) return true;
@@ -167,8 +170,8 @@ function enforcesRate({ rateLimit: limit }: RouteRules, { rateLimit: deployed }:
 }
 
 /**
- * Whether the deployed route demands signatures at least as strictly. A signature allows only GET and HEAD, unless its
- * route lists other methods.
+ * Whether the deployed route demands signed URLs at least as strictly as the applied route. A signature allows only GET
+ * and HEAD, unless its route lists other methods.
  */
 function enforcesSignature({ signed, match }: RouteRules, deployed: RouteRules): boolean {
   if (!signed || !deployed.signed) return !signed;

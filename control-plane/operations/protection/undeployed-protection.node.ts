@@ -19,7 +19,10 @@ export type CdnKind = "local-run" | "deployment";
 /** The maximum number of routes that the notice names. A site may have hundreds. */
 const NAMED_ROUTES = 10;
 
-/** Compares a version; undefined if the deployed configuration is at least as strict. */
+/**
+ * Finds the routes that are stricter in the applied `version` than in the deployed configuration; undefined if there
+ * are none.
+ */
 export async function findUndeployed(client: ApiClient, version: VersionId): Promise<UndeployedProtection | undefined> {
   if (version === COMPILED) return undefined;
   const results = await Promise.all(
