@@ -104,7 +104,9 @@ function removeAbandoned(parent, start) {
   }
 }
 
-/** A new folder beside the target, which is removed at the exit. */
+/**
+ * Creates a temporary folder beside the place for the downloaded Node. The folder is removed when the process exits.
+ */
 function makeScratch() {
   removeAbandoned(folder, "partial-");
   const scratch = fs.mkdtempSync(join(folder, "partial-"));
@@ -152,9 +154,9 @@ async function runMicromamba(prefix) {
 }
 
 /**
- * Installs Node with micromamba. The installation cannot be moved, because its OpenSSL contains the path of its
- * certificates. So each attempt has its own folder, and the link marks the finished one. The link also hides the npm
- * and openssl beside the program.
+ * Installs Node with micromamba, and points the symlink `link` at it when done. Each attempt has its own folder, which
+ * cannot be renamed: OpenSSL contains the path of its certificates. Only Node is linked, so the installation's npm and
+ * openssl stay out of use.
  */
 async function fetchFromCondaForge() {
   const parent = dirname(link);

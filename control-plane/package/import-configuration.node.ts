@@ -33,7 +33,7 @@ export class UnreadableSource extends Error {}
 
 const isJson = (file: string): boolean => /\.json$/i.test(file);
 
-/** Whether a file is code or JSON that people edit. Installed packages are read as their authors tested them. */
+/** Whether a file is the user's own code or JSON, as opposed to a file in node_modules. */
 export const isOwnSource = (file: string): boolean =>
   /\.(?:[cm]?[jt]sx?|json)$/i.test(file) && !/[\\/]node_modules[\\/]/.test(file);
 
@@ -59,8 +59,8 @@ const loadInto =
   };
 
 /**
- * The module at this absolute path; JSON is its default export. Rejects with `UnreadableSource`, or with Node's error if
- * a module cannot be found, parsed or evaluated. `sources` gets the paths of the own files that Node reads for it.
+ * Imports the configuration at this absolute path. A JSON file's content is returned as `default`. Adds the paths of
+ * the user's imported files to `sources`. Rejects with `UnreadableSource` or Node's import error.
  */
 export async function importConfiguration(
   file: string,

@@ -3,7 +3,7 @@
 
 import { pathToFileURL } from "node:url";
 
-/** How long a busy machine may take to forward a signal. */
+/** The longest time that the parent process may need to forward a signal to this child. */
 const FORWARD_MILLIS = 1000;
 
 // `ignore` absorbs duplicate signals. The parent forwards every signal, because `kill PID` reaches only the parent.

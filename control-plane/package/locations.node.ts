@@ -44,8 +44,8 @@ const installedAt = upwardFrom(process.cwd())
 export const IS_CLONE: boolean = !IS_COMPILED && installedAt === undefined;
 
 /**
- * The folder for Node's compiled code. Node's usual one is in the system's temporary folder, where another user could
- * plant code for this one. An installed package has no types to strip, and is never written to.
+ * The folder for Node's compile cache. The default is in the system's temporary folder, where other users could plant
+ * code. Only a clone has a cache: an installed package is already JavaScript, and is never written to.
  */
 export const COMPILE_CACHE: string | undefined = IS_CLONE ? packageFile("node_modules/.cache/meridian") : undefined;
 
@@ -80,7 +80,7 @@ export const PROJECT = {
 /** A path for a message: from the project's folder, with forward slashes. */
 export const shown = (path: string): string => relative(folder, path).replaceAll(sep, "/");
 
-/** The configuration's path for a message. */
+/** The path of the project's configuration file, as messages show it. */
 export const CONFIG_NAME: string = shown(PROJECT.configuration);
 
 /** A file of the package, by a path that stays valid after an upgrade. */

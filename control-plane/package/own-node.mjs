@@ -55,8 +55,8 @@ const noNode = (reason) =>
   );
 
 /**
- * The path of this Node if it is new enough, otherwise of a pinned one. Blocks while that is fetched, which a test's
- * fake timers cannot disturb. Throws an error with the remedy if it cannot be fetched.
+ * Returns the path of a Node that is new enough, and downloads one if needed. It is synchronous, so a test's fake
+ * timers cannot disturb it. Throws with advice if the download fails.
  */
 export function suitableNode() {
   if (IS_NEW_ENOUGH) return process.execPath;
@@ -92,8 +92,8 @@ function suitableNodeOrExit() {
 const OF_CLONE = pathOf(`../../node_modules/.bin/${PROGRAM}`);
 
 /**
- * Gives a clone's scripts a Node that is new enough, and replaces a link that has lost its target. npm's build is copied,
- * so that it outlasts the cache. conda-forge's is linked, because it loads libraries from its own folder.
+ * Puts a recent Node into a clone's node_modules/.bin, if this Node is too old. A download from npm is copied, to
+ * outlast the download cache. One from conda-forge is symlinked, because it needs the libraries beside it.
  */
 export function addNodeToClone() {
   if (IS_NEW_ENOUGH || existsSync(OF_CLONE)) return;
