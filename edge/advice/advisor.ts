@@ -70,8 +70,8 @@ const MIN_SHARE = 0.02;
 const TELLING_MISSES = 20;
 
 /**
- * Returns the advice in this order: against wrong pages, for shops that give every guest a session, for purging after
- * edits, and the rest by gain. `about` limits it to one URL's path.
+ * Returns the advice, most urgent first. Advice that prevents wrong pages leads, and the bulk is sorted by gain.
+ * `about` limits the advice to one URL's path.
  */
 export function advise(evidence: Evidence, about?: string): Advice[] {
   const byRoute = Map.groupBy(routedMisses(evidence), ({ route }) => route);
@@ -113,7 +113,7 @@ export function advise(evidence: Evidence, about?: string): Advice[] {
 
 const isPrivate = ({ unshared }: RoutedMiss): boolean => unshared === "turned-away" || unshared === "private";
 
-/** Whether a remedy gives no visitor a response that the origin meant for others. */
+/** Whether a remedy is safe for a private path, because it shares nothing that the origin meant for one visitor. */
 const keepsVisitorsApart = (remedy: Remedy): boolean =>
   remedy === VARIANT_HEADERS || (isAtOrigin(remedy) && !remedy.shares);
 
@@ -183,8 +183,7 @@ function draftAdvice(whole: RemediedMisses, surroundings: Surroundings): DraftAd
 }
 
 /**
- * The step that lists the paths for which the origin has to change. If they are too many to print, it gives their
- * number.
+ * Returns the instruction that lists the paths to fix at the origin. If they are too many, it gives only their number.
  */
 function listStep(group: RemediedMisses, surroundings: Surroundings): AdviceStep {
   const paths = pathsOf(missesIn(group));
@@ -209,8 +208,8 @@ const SHOP_RECIPE: AdviceStep = {
 };
 
 /**
- * The misses from which a remedy's value is computed. A route-wide setting such as `ignoreCookies` takes those of all
- * groups, so that one piece of advice does not undo another.
+ * The misses that determine a remedy's value. A route-wide setting such as `ignoreCookies` uses misses from the whole
+ * route, or two pieces of advice could print conflicting values.
  */
 const missesFor = (remedy: Remedy, group: RemediedMisses, { remedied }: Surroundings): Misses =>
   missesIn(
@@ -256,7 +255,8 @@ function routeSteps(
 }
 
 /**
- * The path patterns of a new route for these misses, cut to a printable number. Undefined if no new route is needed.
+ * The path patterns for a new route that covers these misses. A long list is shortened. Undefined if no new route is
+ * needed.
  */
 function ownPaths(group: RemediedMisses, surroundings: Surroundings): string[] | undefined {
   const remedies = remediesOf(group);

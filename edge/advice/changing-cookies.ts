@@ -10,7 +10,7 @@ import { forecastOf, type RoutedMiss } from "./forecast.ts";
 import { theCookies, unknownCookiesOf } from "./remedies.ts";
 import { changeSteps } from "./route-steps.ts";
 
-/** The causes of a miss whose visitor got another page, or a private one. */
+/** The causes of a miss which suggest that the visitor's page differed from the shared page. */
 const DIFFERENCES = ["compared", "cookie", "private", "no-store"];
 
 const PRICE =

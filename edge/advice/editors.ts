@@ -66,7 +66,10 @@ const guestsMisses = memoizedFor(({ misses }: Evidence) =>
     .filter((one) => one.miss.status === 200 && one.miss.cookies.length === 0 && !unsharedByLook(one)),
 );
 
-/** The editors' saves that purge the site's pages already, or will once the advice is followed. */
+/**
+ * Returns the observed writes by a site's editors. Includes only writes whose route purges the site, or could be
+ * advised to.
+ */
 export const editorsSaves = memoizedFor((evidence: Evidence): readonly RoutedWrite[] => {
   const ofGuests = new Set(writesOf(evidence, "public", "no-save").map(({ url }) => url));
   const outside = writesOf(evidence, "outside");
@@ -80,7 +83,7 @@ export const editorsSaves = memoizedFor((evidence: Evidence): readonly RoutedWri
     return near.length > 0 || ["", ...pages.map((one) => firstFolderOf(one.path))].includes(firstFolderOf(path));
   }
   /**
-   * Whether the configuration deliberately keeps this write from purging the site, by an earlier route or by a `when`
+   * Whether the configuration deliberately exempts a write from `invalidation: "site"`, by a separate route or a `when`
    * condition.
    */
   const isLeftOut = ({ url, route }: RoutedWrite): boolean =>
@@ -99,8 +102,8 @@ export const editorsSaves = memoizedFor((evidence: Evidence): readonly RoutedWri
 const hostOf = (url: string): string[] => /(?<=^\w+:\/\/)[\w-]+(?:\.[\w-]+)*(?=[:/])/.exec(url) ?? [];
 
 /**
- * The hosts on which guests have read pages or data. Only those that `route` matches are returned, unless it matches
- * none, as when a CMS has a host of its own.
+ * The hosts on which guests have read pages or data. If `route` matches some of these hosts, only the matching ones are
+ * returned.
  */
 function pageHostsOf(route: Route, evidence: Evidence): string[] {
   const missed = guestsMisses(evidence).flatMap(({ miss }) => (isRendered(miss) ? miss.url : []));
@@ -152,7 +155,7 @@ export function editorsAdvice(evidence: Evidence, names: Set<string>): Advice[] 
   });
 }
 
-/** The paths of a write's back office, within its route: `/admin/*` for `/admin/posts/7`, `/*` for a wiki's `/Tea`. */
+/** The path patterns of the admin area around a write: `/admin/*` for `/admin/posts/7`, `/*` for a wiki's `/Tea`. */
 function backOfficeOf({ path, route }: RoutedWrite): string[] {
   const folder = `${firstFolderOf(path)}/*`;
   if (isWithin(folder, route)) return [folder];
@@ -160,7 +163,10 @@ function backOfficeOf({ path, route }: RoutedWrite): string[] {
   return matcherOf(own)(path) ? own : [path];
 }
 
-/** The pattern that exempts a public write from purging: `/api/cart/*` for `/api/cart/7`, or else the path itself. */
+/**
+ * A path pattern for a visitor's write that must not purge the site: `/api/cart/*` for `/api/cart/7`, or else the exact
+ * path.
+ */
 function exceptionOf({ url, path, route }: RoutedWrite): string {
   const folders = [...path.matchAll(/(?<=.)\//g)].map(({ index }) => path.slice(0, index + 1));
   const named = folders.find((folder) => namesNoSave(withTarget(url, `${folder}1`)) && isWithin(`${folder}*`, route));

@@ -38,11 +38,11 @@ export interface Evidence {
   /** Present for real traffic. Otherwise each request was a tool's probe, which stands for many visitors. */
   readonly traffic?: {
     readonly now: EpochMillis;
-    /** Cookies with which every compared response was the shared one. */
+    /** Cookies that have never changed a response in a comparison. */
     readonly harmlessCookies: readonly ComparedCookie[];
-    /** Cookies with which a response has differed, where no other cookie explains that. */
+    /** Cookies that have changed a response in a comparison, with no other cookie to blame. */
     readonly changingCookies: readonly ComparedCookie[];
-    /** The cookies that the origin has set, also in response to writes. */
+    /** The cookies that the origin has set in any response, even to a POST. */
     readonly setCookies?: readonly string[];
     readonly saves?: readonly Save[];
   };
@@ -53,12 +53,12 @@ export interface Evidence {
 /** The causes of a miss which suggest that the visitor's cookies or other traits are not cleared. */
 const DOUBTS = ["compared", "cookie", "authorization", "cross-origin"];
 
-/** The `when` condition, as lower-case JSON, of the route for HTML pages that earlier releases advised adding. */
+/** A route's `when` condition for HTML requests, as lower-case JSON. Earlier releases advised this condition. */
 const FOR_PAGES = '{"fields":{"accept":["text/html*"]}}';
 
 /**
- * The route that a GET of `url` matches in the present configuration. The request is assumed to meet only the `when` of
- * the route on which it was `seen`, and `FOR_PAGES` if it accepted HTML.
+ * The route that a GET of `url` matches today. The request's headers are unknown, so only two `when` conditions count
+ * as met: that of `seen.route`, and `FOR_PAGES` if `seen.acceptsHtml`.
  */
 export function routeOf(
   routes: readonly Route[],
@@ -147,7 +147,10 @@ function withType(miss: Miss, ofPath: readonly Miss[]): Miss {
 
 const PAGE: Miss["fields"] = { "content-type": "text/html" };
 
-/** Omits misses from before the origin corrected its headers, and refused fills whose route now sends more headers. */
+/**
+ * Drops misses that are already fixed: the origin has corrected its headers, or the route sends a header that fills
+ * lacked.
+ */
 function withoutMended(ofPath: readonly RoutedMiss[]): RoutedMiss[] {
   const hits = ofPath.filter((one) => forecastOf(one).kind === "hit").map(({ miss }) => miss);
   const isMended = ({ miss, route, needs }: RoutedMiss): boolean =>

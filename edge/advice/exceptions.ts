@@ -20,9 +20,9 @@ import { additionSteps, freeName } from "./route-steps.ts";
 /** What a piece of advice does to a route. */
 export interface RouteChange {
   readonly route: Route;
-  /** The changed route, or a new route that is inserted before `route`. */
+  /** The advised route: an edited version of the existing route, or a new route before it. */
   readonly target: Route;
-  /** The misses that the change is for. */
+  /** The misses that the advice should turn into hits. */
   readonly misses: readonly RoutedMiss[];
 }
 
@@ -37,8 +37,8 @@ function sharingSettingsOf({ route, target }: RouteChange): string[] {
 }
 
 /**
- * The steps that add an earlier route to exempt private paths from `change`. Empty if none is needed, and undefined if
- * the change cannot be advised. `ofRoute`: all misses of the route. `names`: the route names in use.
+ * Returns instructions to add a route that keeps the present settings for private paths. Empty if none is needed;
+ * undefined if the advice must be dropped. `ofRoute`: all misses of the route. `names`: the route names in use.
  */
 export function exceptionSteps(
   change: RouteChange,
@@ -92,7 +92,7 @@ interface Addition {
   readonly isException: boolean;
 }
 
-/** The route that each step adds. It is no property of the step, because steps are sent to API clients unchanged. */
+/** Maps an instruction in advice to the route that it adds. A property on `AdviceStep` would reach API clients. */
 const additionOf = new WeakMap<AdviceStep, Addition>();
 
 /** The steps that insert `added` before `route`. Records the addition for `withoutRepeatedExceptions`. */
@@ -104,9 +104,8 @@ export function routeAddition(route: Route, added: Route, isException = false): 
 }
 
 /**
- * Keeps the pieces of advice from adding unreachable routes, which would be invalid. An exception whose paths an
- * earlier piece covers becomes a reference to that piece's route. Advice whose new route an earlier exception would
- * hide is dropped; it reappears once the exception is configured.
+ * Edits the list of advice so that it adds no unreachable route, which would be invalid. A route for private paths (an
+ * *exception*) is printed only once. Advice is dropped if an earlier exception covers all paths of its new route.
  */
 export function withoutRepeatedExceptions(all: readonly Advice[]): Advice[] {
   const printed: Addition[] = [];

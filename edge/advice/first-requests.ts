@@ -18,8 +18,8 @@ import type { DraftAdvice } from "./remedies.ts";
 import { additionSteps, asComments, changeSteps, freeName, nameFor } from "./route-steps.ts";
 
 /**
- * The thresholds for this advice: first requests must be this `share` of all requests, and also reach `requests` or
- * `bytes`, which one cold page view does not.
+ * When to advise `sameForAll`. Requests for files not yet cached must make up `share` of all requests, and reach
+ * `requests` or `bytes`. One page view stays below both.
  */
 const COSTLY = { share: 0.2, requests: 60, bytes: 16 * MiB };
 const FIRST_CAUSES = ["new", "scout", "query"];
@@ -77,8 +77,8 @@ const sumOf = (misses: readonly RoutedMiss[], amountOf: (one: RoutedMiss) => num
   misses.reduce((sum, one) => sum + amountOf(one), 0);
 
 /**
- * Whether a miss is for a file that all visitors seem to get alike. A comparison counts against that only if its cookie
- * has changed a response, or if it had a credential, whose results are not recorded. Others may come from `doctor`.
+ * Whether a miss is for a file that all visitors seem to get alike. A comparison rules that out only if its cookie has
+ * changed a response, or if it had a credential (results for credentials are not recorded).
  */
 function isForEverybody(one: RoutedMiss, { traffic }: Evidence): boolean {
   const { cause, cookies, withheld } = one.miss;

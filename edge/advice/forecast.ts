@@ -35,10 +35,7 @@ export interface RoutedMiss {
   readonly miss: Miss;
   readonly route: Route;
   readonly path: string;
-  /**
-   * `requests` estimates how many requests had this miss. `counted` is the part of that estimate which was certainly
-   * for this URL.
-   */
+  /** The estimated number of requests that missed in this way. `counted` is a lower bound for that number. */
   readonly requests: number;
   readonly counted: number;
   /** The cookies that the origin sets in response to a fill, which sends no cookies. */

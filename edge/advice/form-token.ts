@@ -27,7 +27,7 @@ const sharesNonces = ({ framework, ttl }: PageRoute): boolean =>
 /** A text area with content, as in a wiki's editor. Saving it from a cached page would undo newer edits. */
 const FILLED_TEXT = /<textarea(\s[^<>]*)>\s*(?!<\/textarea)\S/gi;
 
-/** Whether this HTML has a form's token, or a form that sends stored text back. */
+/** Whether HTML has a CSRF token, or a pre-filled text area as in a wiki's editor. */
 export function hasFormToken(html: string, route: PageRoute = {}): boolean {
   for (const [tag] of html.matchAll(FIELD_TAGS)) if (isToken(tag, route)) return true;
   for (const [, value = ""] of [...html.matchAll(ASSIGNED), ...html.matchAll(IN_ACTION)])

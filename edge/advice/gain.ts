@@ -6,7 +6,9 @@ import { AGREEING_VALUES } from "../sharing/comparisons.ts";
 import type { Evidence } from "./evidence.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
 
-/** The period that request counts roughly represent, given that they are halved every ten minutes. */
+/**
+ * The period that a request count represents. A count halves every ten minutes, so it holds 10 to 20 minutes' requests.
+ */
 const COUNTED_MILLIS = 900_000;
 
 /** The misses that a new URL costs: a scout and a fill. */
@@ -16,8 +18,8 @@ const FIRST_MISSES = 2;
 const LEARNING = ["new", "scout", "compared"];
 
 /**
- * Returns `misses` plus the scouts and comparisons for the same paths. `wonBy` subtracts that cost, so its input must
- * include it.
+ * Returns `misses` plus the first requests and comparisons for the same paths. `wonBy` expects these unavoidable
+ * misses, and subtracts them.
  */
 export function withLearning(misses: readonly RoutedMiss[], ofRoute: readonly RoutedMiss[]): RoutedMiss[] {
   const paths = new Set(misses.map(({ path }) => path));

@@ -46,7 +46,7 @@ export function unsharedByLook({ path, miss }: Pick<RoutedMiss, "path" | "miss">
   return isMomentary || isOwn || isSecret || miss.status === 204 || GRAPHQL.test(miss.url) ? "own-data" : undefined;
 }
 
-/** Folders that hold unrelated resources: an API, its version, or a common language. */
+/** Matches a path's prefix before the resource's name, such as `/api/v2` or `/en`. */
 const PREFIX =
   /^(?:\/(?:(?:[\w-]*[-_]|json)?api|rest|wp-json(?:\/\w+)?|v\d+|(?:en|de|fr|es|it|pt|nl|pl|sv|ru|tr|ja|ko|zh)(?:-\w\w)?)(?=\/.))*/i;
 
@@ -62,7 +62,7 @@ export function resourceOf(url: string): string {
   return listed(withTarget(url, prefix + name));
 }
 
-/** A URL in the form in which hazards are recorded: without its query, and truncated. */
+/** Removes a URL's query, and truncates the rest to the length that the top lists record. */
 export const listed = (url: string): string => withoutQuery(url).slice(0, TOP_NAME_CHARACTERS);
 
 export const hasCredential = (names: readonly string[]): boolean =>
@@ -77,7 +77,10 @@ const pathIn = (reference: string | undefined, url: string): string | undefined 
 export const senderPathOf = ({ url, request }: CompletedRequest): string | undefined =>
   pathIn(request.get("referer"), url);
 
-/** Whether a form was sent to its own page, or leads back there. That removes the page from the cache (RFC 9111 section 4.4). */
+/**
+ * Whether a form's POST invalidates the form's own page, by targeting that page or redirecting to it (RFC 9111 section
+ * 4.4).
+ */
 export function updatesItsPage(completed: CompletedRequest): boolean {
   const { method, url, route, request, response } = completed;
   const [own, next] = [pathIn(url, url), pathIn(response.get("location"), url)];
@@ -86,8 +89,8 @@ export function updatesItsPage(completed: CompletedRequest): boolean {
 }
 
 /**
- * The hazards that a successful POST, PUT or the like reveals. A beacon yields none. A login or a cart yields a
- * `member-write`, which does not keep pages from being cached.
+ * Returns the signs that caching is unsafe (hazards) from a successful POST, PUT or the like. Beacons give none. Logins
+ * and carts give a kind that still lets pages be cached.
  */
 export function writesIn(completed: CompletedRequest): Hazard[] {
   const { method, url, route, request, response } = completed;
@@ -105,8 +108,8 @@ export function writesIn(completed: CompletedRequest): Hazard[] {
 }
 
 /**
- * The hazard to record for a refused or redirected GET. None if the request had a credential, because that says nothing
- * about guests.
+ * Returns a sign that caching is unsafe (a hazard) if a GET was refused or temporarily redirected. Requests with
+ * credentials are ignored: only guests matter.
  */
 export function refusalsIn({
   method,
@@ -133,8 +136,8 @@ export const REFUSALS = new Map<number, Hazard["kind"]>([
 export const isGuest = (miss: Miss): boolean => miss.cookies.length === 0 && !hasCredential(miss.withheld);
 
 /**
- * Returns a function that gives `written` for a miss whose resource visitors write to. `savedUrls` are where editors
- * save; members' writes there do not count, because they purge what they change.
+ * Returns a test for whether visitors write to a miss's resource, which makes caching unsafe. Logged-in users' writes
+ * to `savedUrls` are ignored, because those purge what they change.
  */
 export function writeTest(
   hazards: readonly Hazard[],
@@ -165,8 +168,8 @@ export function writeTest(
 }
 
 /**
- * Whether most of a path's searched bodies had a form's token; `unread` if none was searched. Guests' pages decide if
- * there are any, because members' pages often have a token for logging out.
+ * Whether most responses at a path had a CSRF token; `unread` if no body was searched. Guests' responses take
+ * precedence, because logged-in users often get a token for logging out.
  */
 export function formOf(ofPath: readonly RoutedMiss[]): "token" | "plain" | "unread" {
   for (const misses of [ofPath.filter(({ miss }) => isGuest(miss)), ofPath]) {

@@ -49,7 +49,7 @@ export interface Exchange {
   readonly at: EpochMillis;
 }
 
-/** What the advisor needs of an exchange; undefined if that is too long to be retained. */
+/** Summarizes a request and its response for the advisor. Undefined if the summary is too long. */
 export function missOf({ url, route, status, cause, at, ...lines }: Exchange): Miss | undefined {
   const [request, response] = [
     HeadersList.from(lines.request),
@@ -135,7 +135,7 @@ export const withoutQuery = (url: string): string => url.replace(/\?.*/, "");
 
 export const isHtml = ({ fields: headers }: Miss): boolean => /html/i.test(headers["content-type"] ?? "");
 
-/** Whether a cookie that the origin sets may be a session, whatever its name. */
+/** Whether a cookie may be a session: true unless it is being deleted, or is known to serve another purpose. */
 export const mayBeSession = (name: string): boolean =>
   !isDeletion(name) && !isNoLogin(name) && !commonRoleOf(name).isIgnored && !commonRoleOf(name).isLocale;
 

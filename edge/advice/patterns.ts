@@ -10,7 +10,7 @@ import { anyOf, comparable, normalizePath } from "../route/match-route.ts";
 
 /** The minimum number of observed paths that are merged into one pattern. */
 const PATHS_OF_A_PATTERN = 2;
-/** The maximum number of exact paths in a printed list, and of paths and patterns together. Each may take a line. */
+/** The maximum number of exact paths in a printed list. `MAX_ENTRIES` limits the whole list, patterns included. */
 const MAX_SINGLE_PATHS = 10;
 const MAX_ENTRIES = 20;
 /** The deepest folder level that is tried when paths are merged into patterns. Shallower levels follow. */
@@ -72,7 +72,7 @@ export function patternsFor(
     (isPattern(entry) || widen(entry).length > 0 || isLooseFile(entry)) && !data.some(matcherOf([entry]));
   return shortened(narrow, others, route, mayWiden);
 
-  /** Whether a path is a file that a pattern such as `*.png` may cover, even if it is in no folder. */
+  /** Whether a path is a file that a pattern such as `*.png` may cover. */
   function isLooseFile(path: string): boolean {
     return namesFile(path) && widen(`/folder${path}`).length > 0;
   }
@@ -85,8 +85,8 @@ export const fitsScreen = (entries: readonly string[]): boolean =>
   entries.length <= MAX_ENTRIES && entries.filter((entry) => !isPattern(entry)).length <= MAX_SINGLE_PATHS;
 
 /**
- * The entries if they are few enough to print, or else only the patterns among them. Empty if those are too many as
- * well.
+ * Shortens a list of paths and patterns for printing. If it is too long, only the patterns remain; if still too long,
+ * nothing.
  */
 export const printable = (entries: readonly string[]): string[] =>
   [[...entries], entries.filter(isPattern)].find(fitsScreen) ?? [];

@@ -18,8 +18,8 @@ export interface PrivatePath {
   readonly url: string;
   readonly path: string;
   /**
-   * `turned-away`: a refusal, or a redirect that others may not get. `moved`: only permanent redirects. `private`: a
-   * private response, where others got a public one. `members`: only private responses, and no guest was seen.
+   * Why the path is private. `turned-away`: some visitor was refused or redirected. `moved`: only permanent redirects
+   * were seen. `private`: both private and public responses. `members`: only private responses, none to a guest.
    */
   readonly kind: "turned-away" | "moved" | "private" | "members";
   /** Whether any visitor got a successful response at this path. False for paths that a scanner only guessed. */
@@ -59,8 +59,8 @@ export const privatePathsOf = memoizedFor((evidence: Observations): readonly Pri
 });
 
 /**
- * Classifies a path by its refusals and redirects; undefined if none counts. `counted` are the path's hazards, which
- * outlast its misses.
+ * Classifies a path by its refusals and redirects; undefined if they do not make it private. `counted` lists refusals
+ * that are remembered longer than misses.
  */
 function refusalAt(ofPath: readonly Miss[], counted: readonly Hazard[]): PrivatePath["kind"] | undefined {
   if (counted.some(({ kind }) => kind === "denial") || ofPath.some(({ status }) => REFUSALS.get(status) === "denial"))
@@ -92,10 +92,7 @@ function privacyAt(
   return hasHits || closed.length < served.length ? "private" : "members";
 }
 
-/**
- * Whether a miss is a page for a logged-in visitor. Its `private` says nothing about the path: most sites send it to
- * all members, who bypass the cache anyway.
- */
+/** Whether a miss is a page for a logged-in visitor. Most sites mark all such pages `private`, even at public paths. */
 const isLoginsPage = (miss: Miss, route: Route): boolean =>
   isHtml(miss) &&
   (hasCredential(miss.withheld) || miss.cookies.some((name) => roleOf({ name, value: "1" }, route) === "session"));

@@ -40,7 +40,7 @@ export type Misses = readonly [RoutedMiss, ...RoutedMiss[]];
 export interface DraftAdvice
   extends Pick<Advice, "kind" | "finding" | "steps" | "price" | "withheld" | "isUpperBound"> {
   readonly misses: Misses;
-  /** How many requests the advice would turn into hits. For a check, how many are affected. */
+  /** How many requests the advice would turn into hits. If `kind` is `check`, how many are affected. */
   readonly requests: number;
   /** Whether the advice gives pages or data a TTL, so that the site needs a way to purge them. */
   readonly cachesPages?: boolean;
@@ -60,8 +60,8 @@ interface Common {
 export interface SettingRemedy extends Common {
   readonly kind: "setting";
   /**
-   * Where the setting goes. `route`: on the existing route, for all its paths. `paths` and `lifetime` (a TTL): on a
-   * route for only the affected paths, except for `PAGE_LIFETIME`.
+   * Where the remedy's setting goes. `route`: on the existing route. `paths`: on a route for only the affected paths.
+   * `lifetime`: a TTL, placed like `paths` (but `pageSeconds` goes on the existing route).
    */
   readonly extent: "route" | "paths" | "lifetime";
   /** Returns the settings of `route` that the remedy changes, with their new values. */
@@ -70,7 +70,7 @@ export interface SettingRemedy extends Common {
 
 export interface OriginRemedy extends Common {
   readonly kind: "origin";
-  /** The miss as it would be after the change. */
+  /** Returns the miss as if the origin had applied this remedy. */
   readonly mend: (one: RoutedMiss) => RoutedMiss;
   readonly step: (misses: Misses) => AdviceStep;
 }
@@ -78,7 +78,7 @@ export interface OriginRemedy extends Common {
 /** A remedy that the site's owner must confirm, such as ignoring a cookie that was never compared. */
 interface Question extends Common {
   readonly kind: "question";
-  /** The miss as it would be if the owner agrees. */
+  /** Returns the miss as if the user had accepted this remedy. */
   readonly mend: (one: RoutedMiss, evidence: Evidence) => RoutedMiss;
 }
 
@@ -116,16 +116,16 @@ export function isFeed({ miss, path }: RoutedMiss): boolean {
 }
 
 /**
- * Whether a response is data other than a page, a feed or a file. Only the site's owner knows whether it must be live,
- * like a health check.
+ * Whether a response is data other than a page, a feed or a file. Such data may have to be current, as a health check
+ * must.
  */
 export const mayBeLiveData = (one: RoutedMiss): boolean => isRendered(one.miss) && !isHtml(one.miss) && !isFeed(one);
 
 const holdsAsset = (miss: Miss): boolean => isAsset(responseOf(miss, []));
 
 /**
- * Whether an apparent file may be generated, like a captcha: it has no validator or TTL, although the site's other
- * files do.
+ * Whether a file may be generated per request, like a captcha: unlike the site's other files, it has no validator or
+ * TTL.
  */
 export function isUnlikeAssets({ miss, route }: RoutedMiss, { misses, hitUrls, routes }: Evidence): boolean {
   if (isRendered(miss) || holdsAsset(miss) || "last-modified" in miss.fields) return false;
@@ -134,8 +134,8 @@ export function isUnlikeAssets({ miss, route }: RoutedMiss, { misses, hitUrls, r
 }
 
 /**
- * Whether the origin deliberately prevents caching: by Meridian-CDN-Cache-Control, or for visitors with cookies while
- * others get hits.
+ * Whether the origin deliberately prevents caching. The signs are a prohibition in Meridian-CDN-Cache-Control, or a URL
+ * that has hits but missed with cookies.
  */
 const isExcludedByOrigin = ({ miss }: RoutedMiss, { hitUrls }: Evidence): boolean =>
   /no-store|private/.test(miss.fields[OWN_TARGETED_HEADER] ?? "") ||
@@ -186,8 +186,8 @@ function lifetimePrice(misses: Misses, seconds = LIFETIME_SECONDS, stale = ""): 
 }
 
 /**
- * The TTL that the route already sets for responses of this kind, if any. Advice reuses the value, because its new
- * setting would override it.
+ * The route's configured TTL for a response like this miss's, if any. Advice reuses the value, so that the advised
+ * setting does not change that TTL.
  */
 function ownersSeconds({ route, miss }: RoutedMiss, { misses, hitUrls }: Evidence): number | undefined {
   const { byStatus, defaultSeconds, fileSeconds, assetSeconds } = route.ttl;
@@ -215,8 +215,8 @@ function suits(setting: LifetimeSetting, one: RoutedMiss): boolean {
 
 function lifetime(setting: LifetimeSetting): SettingRemedy {
   /**
-   * The TTL values to advise. `pageStaleSeconds` keeps the route's own stale time. Without one, it gets a default only
-   * if the TTL is the default too.
+   * The TTL values to advise. Values from the route take precedence. The default stale time is advised only together
+   * with the default TTL.
    */
   function ttlOf([first]: Misses, evidence: Evidence): Partial<Route["ttl"]> {
     const seconds = ownersSeconds(first, evidence);
@@ -258,7 +258,7 @@ export const PAGE_LIFETIME = lifetime("pageSeconds");
 /** The TTL remedies that affect every response of their route, whether a file, JSON or a form with a token. */
 export const BLANKET_LIFETIMES: readonly Remedy[] = [lifetime("edgeSeconds"), lifetime("defaultSeconds")];
 
-/** Whether the response's lifetime is a default that the owner has set on the route. */
+/** Whether the response's TTL comes from a default in the route's settings. */
 function hasRouteLifetime(one: RoutedMiss): boolean {
   const { defaultSeconds, fileSeconds, assetSeconds, pageSeconds } = one.route.ttl;
   if (
@@ -306,8 +306,8 @@ const unknownSessionsOf = (misses: readonly RoutedMiss[]): string[] =>
   );
 
 /**
- * Adds guests' possible session cookies to `bypassCookies` whenever a TTL is advised. A session can gain a cart or a
- * login without changing its value, which no comparison would notice.
+ * The remedy that adds possible session cookies to `bypassCookies` whenever a TTL is advised. Comparisons cannot clear
+ * such cookies safely: the value stays the same after a login.
  */
 const BYPASS_SESSIONS: SettingRemedy = {
   kind: "setting",
@@ -374,7 +374,7 @@ const ACCEPT_FILLS: OriginRemedy = {
   }),
 };
 
-/** Replaces `Vary: *` by `Vary: Cookie`. Other caches read that header too, and must still keep members apart. */
+/** Replaces `Vary: *` by `Vary: Cookie`. Without any Vary, other caches could share logged-in users' pages. */
 const ORIGIN_VARY: OriginRemedy = {
   kind: "origin",
   fits: (one) => one.unshared === undefined && variesBy(one).includes("*"),
@@ -421,8 +421,8 @@ export const unknownCookiesOf = (misses: readonly RoutedMiss[]): string[] =>
   distinct(misses.flatMap(({ miss, route }) => miss.cookies.filter((name) => isUnknown(name, route))));
 
 /**
- * The unknown cookies that the owner is asked to confirm for `ignoreCookies`. They cause misses without being compared.
- * Possible sessions, and cookies that have changed a response, are left out.
+ * The unknown cookies to propose for `ignoreCookies`. They cause misses, but their effect is untested, so the user must
+ * confirm them. Possible sessions, and cookies that have changed a response, are left out.
  */
 export function cookiesToConfirm(misses: readonly RoutedMiss[], { traffic, misses: all }: Evidence): string[] {
   const hasDiffered = anyOf(traffic?.changingCookies.map(({ name }) => name) ?? []);
@@ -468,8 +468,8 @@ const cookiesSet = (misses: readonly RoutedMiss[]): string[] =>
   );
 
 /**
- * The remedy that the origin stops setting cookies for guests. Its gain is an upper bound: if members have `PHPSESSID`
- * too, the forecast takes them for guests.
+ * The remedy that the origin stops setting cookies for guests. The gain may be overestimated: logged-in users may have
+ * the same cookie, such as `PHPSESSID`, and would still miss.
  */
 export const SET_NO_COOKIE: OriginRemedy = {
   kind: "origin",
@@ -512,8 +512,8 @@ const DROP_CAMPAIGNS: SettingRemedy = {
 };
 
 /**
- * All remedies, from least to most preferred. The search drops needless ones in this order, so changes at the origin
- * and stronger settings are advised only if nothing later is enough.
+ * All remedies, from least to most preferred. If either of two remedies is enough, the advisor chooses the one further
+ * down this list.
  */
 export const REMEDIES: readonly Remedy[] = [
   SET_NO_COOKIE,

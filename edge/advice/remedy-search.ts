@@ -36,8 +36,8 @@ export const isAtOrigin = (remedy: Remedy): remedy is OriginRemedy => remedy.kin
 export const isForPaths = (remedy: Remedy): boolean => isSetting(remedy) && remedy.extent !== "route";
 
 /**
- * Whether a remedy may accompany a change at the origin. A TTL setting may not: the origin should then send the TTL
- * too.
+ * Whether a remedy may be combined with a fix at the origin. TTL settings may not: an origin that is edited anyway
+ * should send the TTL.
  */
 const suitsOrigin = (remedy: Remedy): boolean => !isSetting(remedy) || remedy.extent !== "lifetime";
 
@@ -52,8 +52,8 @@ export const remediesOf = (remedied: RemediedMisses): Remedy[] =>
   REMEDIES.filter((remedy) => remedied.some(({ remedies }) => remedies.includes(remedy)));
 
 /**
- * Returns the route `before` with those remedies applied that are settings. `missesFor` gives the misses that determine
- * each value.
+ * Applies the settings among `remedies` to the route `before`. `missesFor` gives the misses that determine a setting's
+ * value.
  */
 export function withSettings(
   before: Route,
@@ -67,7 +67,7 @@ export function withSettings(
   return route;
 }
 
-/** A miss as it would be on `route`, after the remedies that are not settings. */
+/** Moves a miss to `route`, and simulates `remedies` on it. Skips settings, which `route` must already contain. */
 export const mended = (one: RoutedMiss, remedies: readonly Remedy[], route: Route, evidence: Evidence): RoutedMiss =>
   remedies.reduce<RoutedMiss>((so, remedy) => (isSetting(remedy) ? so : remedy.mend(so, evidence)), { ...one, route });
 
@@ -95,8 +95,8 @@ export function withRemedies(one: RoutedMiss, evidence: Evidence): RemediedMiss 
 }
 
 /**
- * Whether an apparent file needs `edgeSeconds` or `defaultSeconds`, which would cache any other response on its route
- * too.
+ * Whether a file's miss needs `edgeSeconds` or `defaultSeconds`. These TTLs cache a response without checking that it
+ * is a file.
  */
 export const isUncheckedFile = ({ one, remedies }: RemediedMiss): boolean =>
   !isRendered(one.miss) && remedies.some((remedy) => BLANKET_LIFETIMES.includes(remedy));
@@ -136,8 +136,8 @@ export function groupsOf(remedied: RemediedMisses, evidence: Evidence): Remedied
 }
 
 /**
- * If a path's page needs `pageSeconds`, drops its other misses (such as JSON) that need path-specific settings. Those
- * would be applied to the whole route, along with the page's.
+ * Drops a path's non-page misses, such as JSON, if they need a route of their own while the page needs `pageSeconds`.
+ * Their settings would otherwise reach the whole route.
  */
 function pagesAlone(ofPath: RemediedMisses): RemediedMisses {
   const isPage = ({ remedies }: RemediedMiss): boolean => remedies.includes(PAGE_LIFETIME);
@@ -145,8 +145,8 @@ function pagesAlone(ofPath: RemediedMisses): RemediedMisses {
 }
 
 /**
- * Reduces the misses of one path to the changes at the origin that most of their requests need. New and returning
- * visitors may need different ones.
+ * Chooses one set of fixes at the origin for a path: the set that most requests need. Returns the misses with their
+ * remedies adjusted.
  */
 function asMostNeed(all: RemediedMisses): RemediedMisses {
   // If a setting serves the browsers that open a page, the origin need not change for crawlers.

@@ -10,10 +10,10 @@ import { withoutQuery } from "./miss.ts";
 import { firstFolderOf } from "./patterns.ts";
 
 /**
- * The kinds of writes. `save`: by a logged-in user. `public`: by a guest, or to a login, a cart or an event stream.
- * `no-save`: a guest's comment on this page. `outside`: sent from a page in another folder. `announced`: the origin
- * purges by itself. Release 0.15 reports some saves as `item-save`, and writes by guests or members' scripts as
- * `no-save`.
+ * How a POST, PUT or the like is classified. `save`: by a logged-in user. `no-save`: a guest's form that updates its
+ * own page. `public`: any other guest's write, or a login, cart or event stream. `outside`: sent from a page in another
+ * folder. `announced`: the origin purges by itself. Release 0.15 also reports `item-save`, and uses `no-save` more
+ * widely.
  */
 const SAVE_KINDS = ["save", "item-save", "public", "no-save", "outside", "announced"] as const;
 
@@ -21,14 +21,17 @@ export interface Save {
   readonly kind: (typeof SAVE_KINDS)[number];
   /** The URL that was written to, without its query. */
   readonly url: string;
-  /** The name of the route that handled a `save`, or purged the site for it. Releases up to 0.16 do not report it. */
+  /** The name of the route that handled the write, if `kind` is `save`. Releases up to 0.16 do not report it. */
   readonly route?: string;
 }
 
-/** The prefix that marks a route's name among a URL's counts in the list `saves`, as in `@admin`. */
+/** Marks a route's name, as in `@admin`. A URL's write statistics mix route names with kinds of writes. */
 export const SAVING_ROUTE = "@";
 
-/** Decodes a URL's entry in the top list `saves`. `causes` holds kinds of writes and route names. */
+/**
+ * Decodes the write statistics of one URL. `causes` mixes kinds of writes, such as `save`, with route names, such as
+ * `@admin`.
+ */
 export function savesAt(url: string, causes: readonly string[]): Save[] {
   const routes = causes.flatMap((cause) => (cause.startsWith(SAVING_ROUTE) ? cause.slice(SAVING_ROUTE.length) : []));
   return SAVE_KINDS.filter((kind) => causes.includes(kind)).flatMap((kind): Save[] =>
@@ -39,12 +42,12 @@ export function savesAt(url: string, causes: readonly string[]): Save[] {
 /** Matches paths at which logged-in users change only their own data, such as `/profile`. */
 const OWN_DATA = /\/_?(?:orders?|wishlist|(?:my-?)?accounts?|profile|me|preferences|password|o?auth2?)(?:[/.]|$)/i;
 
-/** Whether a URL is named like a login, a cart or a member's own data. */
+/** Whether a URL looks like a login, a cart or a user's profile. */
 export const namesNoSave = (url: string): boolean => namesNoEdit(url) || OWN_DATA.test(partsOfUrl(url).path);
 
 /**
- * Whether a write goes to Drupal outside its editing folders. Drupal's scripts send such POSTs while users only read,
- * so they must not purge.
+ * Whether a write goes to a Drupal site, outside folders such as `/admin/`. Such a write must not purge: Drupal's
+ * scripts send POSTs on mere page views.
  */
 function isNoSaveOfDrupal({ url, response }: CompletedRequest): boolean {
   const { path } = partsOfUrl(url);
@@ -52,7 +55,7 @@ function isNoSaveOfDrupal({ url, response }: CompletedRequest): boolean {
   return isDrupal && !/^\/(?:admin|node|comment|block|media|taxonomy)\//.test(path);
 }
 
-/** The kinds under which a request is counted in the list `saves`. Empty unless it is a write. */
+/** Classifies a POST, PUT or the like, for example as an editor's `save`. Empty for other requests. */
 export function saveKindsOf(completed: CompletedRequest): Save["kind"][] {
   const { method, url, status, response } = completed;
   if (!isWrite(completed)) return [];
