@@ -29,7 +29,7 @@ interface Block {
   used: number;
 }
 
-/** A reader's position: `offset` in the block with this number, from which it is sending `taken` bytes. */
+/** A reader's position: a block's number, and an offset in that block. The next `taken` bytes are being sent. */
 interface Reader {
   block: number;
   offset: number;
@@ -100,7 +100,7 @@ export class BodyBuffer {
     return this.#held;
   }
 
-  /** Adds a chunk. A retained body that becomes too large for an entry is throttled from then on. */
+  /** Adds a chunk. Once the body is too large to cache, the buffer keeps only unread bytes. */
   write(chunk: Uint8Array): void {
     if (this.#end.kind !== "open" || chunk.byteLength === 0) return;
     this.#append(chunk);
@@ -149,8 +149,8 @@ export class BodyBuffer {
   }
 
   /**
-   * Drops the slowest readers if they delay faster ones. `isAwaitedBeyond`: other requests wait for a later segment, so
-   * drop them in any case.
+   * Drops the slowest readers if they delay faster ones. With `isAwaitedBeyond` (requests wait for a later segment),
+   * the slowest are always dropped.
    */
   cutStalled(isAwaitedBeyond = false): void {
     const last = [...this.#readers].filter((reader) => reader.block === this.#base && !this.#isAtEnd(reader));
@@ -158,7 +158,7 @@ export class BodyBuffer {
     for (const reader of last) this.#remove(reader);
   }
 
-  /** A reader from the start of the body. Throws unless `joinable`, because the first bytes may have been released. */
+  /** Returns a new reader at the start of the body. Throws unless `joinable`. */
   read(): ByteSource {
     if (!this.joinable) throw new Error("a body whose start has been released cannot be read");
     const reader: Reader = { block: 0, offset: 0, taken: 0, wake: undefined };
@@ -187,7 +187,7 @@ export class BodyBuffer {
     };
   }
 
-  /** Joins a `whole` body into one array for the store. Readers continue in that array, so it is not held twice. */
+  /** Returns the complete body as one array for the store. The array replaces the buffer's blocks, to save memory. */
   bytes(): Uint8Array {
     if (!this.whole) throw new Error("only a whole body becomes an entry");
     const held = this.#held;
@@ -242,7 +242,10 @@ export class BodyBuffer {
     }
   }
 
-  /** The reader's next bytes, if any. They stay counted until its next read, because a slow client still holds them. */
+  /**
+   * Returns the reader's next bytes, if any. They count as used memory until its next read, because a slow client still
+   * holds them.
+   */
   #take(reader: Reader): Uint8Array | undefined {
     reader.offset += reader.taken;
     reader.taken = 0;
@@ -300,7 +303,8 @@ export class BodyBuffer {
 }
 
 /**
- * A body that is still arriving. Its reader attaches at once, because a throttled body drops bytes that no reader needs.
+ * Returns a `Body` that streams from `buffer`. Reading is registered at once, or the buffer might discard the first
+ * bytes.
  */
 export function bodyFrom(buffer: BodyBuffer, response: { readonly body: Body }): Body {
   const reader = buffer.read();

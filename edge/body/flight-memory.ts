@@ -59,9 +59,9 @@ export class FlightMemory {
   }
 
   /**
-   * Bytes that one arriving body may hold now: any number within the flights' share, and beyond it a part of what is
-   * still free. So the memory never runs out, however many bodies arrive at once, and a few have as much as they can
-   * use (Choudhury and Hahne, "Dynamic queue length thresholds", 1998).
+   * How many bytes one arriving body may hold now. Unlimited while flights stay within their memory budget. Otherwise a
+   * fraction of the free memory, so that memory never runs out (Choudhury and Hahne, "Dynamic queue length thresholds",
+   * 1998).
    */
   get allowance(): Bytes {
     if (!this.isCrowded) return bytes(Number.POSITIVE_INFINITY);
@@ -92,8 +92,8 @@ export class ObjectMemory {
   readonly #isolate: Hold;
   #held = 0;
   /**
-   * `silent`: the object's memory use has not changed since the last `suspendIfSilent`. `suspended`: it is left out of
-   * the isolate's count.
+   * `silent`: no call of `hold` since the last `suspendIfSilent`. `suspended`: this Durable Object's bytes are left out
+   * of `flightMemory`.
    */
   #state: "active" | "silent" | "suspended" | "reset" = "active";
 
@@ -109,7 +109,10 @@ export class ObjectMemory {
     this.#isolate(uncounted + byteLength);
   };
 
-  /** Stops counting this object if it was inactive since the last call. Its next `hold` counts everything again. */
+  /**
+   * Subtracts this Durable Object's bytes from `flightMemory` if it was idle since the last call. The next `hold` adds
+   * them back.
+   */
   suspendIfSilent(): void {
     if (this.#state === "active") this.#state = "silent";
     else if (this.#state === "silent") {
@@ -118,7 +121,7 @@ export class ObjectMemory {
     }
   }
 
-  /** Releases all of the object's memory from the count. Call it when a new instance has replaced the object. */
+  /** Subtracts this Durable Object's bytes from `flightMemory` for good. Call it when a new instance takes over. */
   reset(): void {
     this.hold(-this.#held);
     this.#state = "reset";

@@ -44,7 +44,7 @@ export class InFlight<Key, Work extends object> {
     return work !== undefined && this.#mayJoin(work) ? work : undefined;
   }
 
-  /** Lists work under a key and replaces older work there. Work may have any number of keys. */
+  /** Registers a task, such as a fetch, under `key`, replacing any older task there. A task may have several keys. */
   list(work: Work, key: Key): void {
     this.#byKey.set(key, work);
     const keys = this.#keysOf.get(work);
@@ -52,7 +52,7 @@ export class InFlight<Key, Work extends object> {
     else keys.push(key);
   }
 
-  /** Adds work that no request can find, but that counts until it ends. */
+  /** Registers a task without a key. No request can join it, but it counts towards `max`. */
   add(work: Work): void {
     this.#keysOf.set(work, []);
   }

@@ -28,12 +28,12 @@ export interface FixedReservation {
 /** The request that holds a reservation. */
 export interface Holder {
   readonly now: () => EpochMillis;
-  /** Keeps the request running after its client has gone, so that it usually does return the memory. */
+  /** Keeps the request running after its client has gone, so that it can end its reservation. */
   readonly waitUntil: (work: Promise<unknown>) => void;
 }
 
 interface Reserved {
-  /** The reserved bytes. They are compared by identity, so a cached body that ten clients read counts once. */
+  /** The body that memory is reserved for. Reservations of the same object count only once. */
   readonly bytes: { readonly byteLength: number };
   readonly value: unknown;
   usedAt: EpochMillis;
