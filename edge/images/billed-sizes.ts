@@ -11,8 +11,8 @@ const COUNT_KEY = "transformations";
 /** The number of disk rows that record which renditions were paid for. Each month reuses them. */
 const ROWS = 4_096;
 /**
- * The maximum number of paid renditions that one disk row records. The oldest is dropped, and counts again if it is
- * repeated. All rows together hold eight times a month's default limit.
+ * The maximum number of paid renditions in one disk row; the oldest is forgotten first. All rows together hold eight
+ * months of renditions at the default limit.
  */
 const MAX_SIZES_IN_ROW = 64;
 

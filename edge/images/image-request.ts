@@ -15,7 +15,7 @@ import { isCookie } from "../sharing/traits.ts";
 import { type VisitorInfo, visitorOf } from "../sharing/visitor.ts";
 
 /**
- * The options for an image's fill. They expect a 200, so that the refusal of an origin that demands a `Referer` is not
+ * Options that make an image's fill require status 200. Otherwise a 403 for the fill's missing `Referer` could be
  * stored.
  */
 export const IMAGE_FILL = { cookies: [], like: { status: 200, allowsOrigins: false, vary: [] } } as const;
@@ -26,8 +26,8 @@ export const IMAGE_FILL = { cookies: [], like: { status: 200, allowsOrigins: fal
  */
 const FORWARDED = ["cookie", "user-agent", "sec-ch-ua-mobile", "if-none-match", "cache-control", "pragma", "cdn-loop"];
 /**
- * The only headers that a request for a rendition drops under `forward: "all"`. The others are kept, because on such a
- * route no scout shows whether the origin needs a `Referer`.
+ * The only headers that a request for a rendition drops under `forward: "all"`. Such a route sends no scouts, so
+ * nothing reveals which other headers the origin needs.
  */
 const OF_THE_ORIGINAL = /^(?:accept|accept-encoding|range|if-.*)$/;
 
@@ -76,8 +76,8 @@ const acceptedTypes = (accept: string): string[] =>
     .map(([type = ""]) => type);
 
 /**
- * Why this visitor must get the original instead of a shared rendition: CORS or credentials. As for any asset, cookies
- * matter only if the image is opened by itself.
+ * Why a visitor must get the original image instead of a shared rendition, if at all. Cookies are ignored for an image
+ * embedded in a page.
  */
 function objectionTo(
   { admitted, headers }: AdmittedRequest,

@@ -4,13 +4,13 @@
 
 export const IMAGE_LIMITS = {
   /**
-   * The maximum number of concurrent transformations in a shard. Each holds its original, and one of the shard's six
-   * connections.
+   * The maximum number of concurrent transformations in a shard. Each holds its original in memory, and uses one of the
+   * six connections that the platform allows.
    */
   atOnce: 2,
   /**
-   * How long visitors wait for a rendition before they get the original. It exceeds the wait after which a slow origin
-   * causes a stale rendition to be served.
+   * How long visitors wait for a rendition before they get the original. It is long enough that a stale rendition, if
+   * any, is served first.
    */
   renditionTimeoutMillis: 15_000,
   /** Timeout for a transformation, including its wait in the queue. It is shorter than the request's own time limit. */

@@ -11,10 +11,13 @@ import type { RequestContext } from "../tier/wire.ts";
  */
 export const NEEDS_SCOUT = "needs-scout";
 
-/** What a shield knows about whether an original image may be shared. `shared`: it is stored, or was before. */
+/**
+ * Whether a shield may share an original image. `shared`: stored, now or earlier. `scouted`: a visitor's response
+ * looked cacheable. `doubted`: a fill's response differed from a visitor's.
+ */
 export type OriginalStatus = "shared" | "scouted" | "private" | "doubted" | "unknown";
 
-/** The status of an original, from its shard's entry and hints. */
+/** Derives an original image's status from its cache entry, and from what the shard has learnt about its URL. */
 export function statusOf(entry: "fresh" | "stale" | "none", { fills, markers }: Known): OriginalStatus {
   if (entry === "fresh") return "shared";
   if (fills.kind === "refused" || (entry === "none" && markers.length > 0)) return "private";

@@ -18,8 +18,8 @@ interface Clock {
 export class RenditionWaits {
   readonly #clock: Clock;
   /**
-   * Each rendition's deadline, by cache key. It is kept only during the key's first request, so the limit on flights
-   * bounds the map.
+   * The deadline of each rendition in progress, by cache key. Each has a flight, so the limit on flights bounds the
+   * map.
    */
   readonly #dueAt = new Map<string, number>();
 
@@ -27,7 +27,10 @@ export class RenditionWaits {
     this.#clock = clock;
   }
 
-  /** The result of `respond`, or undefined if it is late. Only a key's first request then continues. */
+  /**
+   * Returns the result of `respond`, or undefined after the deadline. Late calls are cancelled, except the first for
+   * `key`, so that the rendition is still stored.
+   */
   async inTime(
     key: string,
     respond: (signal: Cancellation) => Promise<TierResponse>,

@@ -21,7 +21,7 @@ import { NEEDS_SCOUT } from "./original-status.ts";
 
 type Scout = ImageChoice & { readonly kind: "scout" };
 
-/** The scout for a rendition, if `reply` demands one. A request has at most one. */
+/** Returns a scout for the original image if the shield has replied `needs-scout`. A request gets at most one scout. */
 export function scoutFor(serving: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   const { image, sharing } = serving;
   if (image?.kind !== "rendition" || sharing?.original !== undefined) return undefined;

@@ -32,7 +32,7 @@ export const PASSING_REASONS: readonly ImageReason[] = ["settling", "per-day", "
 export const nextForImage = (serving: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined =>
   scoutFor(serving, reply) ?? afterScout(serving, reply) ?? standInFor(serving, reply);
 
-/** The request for the original, if `reply` lacks the requested rendition. Its body is then discarded. */
+/** Returns a request for the original image if `reply` lacks the requested rendition, and discards the reply's body. */
 export function standInFor({ image, headers }: AdmittedRequest, reply: RegionsReply): AdmittedRequest | undefined {
   if (image?.kind !== "rendition") return undefined;
   const reason = reply.kind === "response" ? whyUnusable(reply.response, headers, image.original) : "unavailable";

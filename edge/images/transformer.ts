@@ -24,7 +24,10 @@ const COPIES = 2;
  * the largest allowed length.
  */
 const USUAL_BYTES = 512 * KiB;
-/** A shard's first waiting job checks the memory at this interval, because Durable Objects cannot wake each other. */
+/**
+ * How often a waiting transformation checks for free memory. It must poll: another shard that frees memory cannot wake
+ * it.
+ */
 const POLL_MILLIS = 50;
 
 export interface Picture {
@@ -40,7 +43,7 @@ interface TransformerPorts {
   readonly digest: (bytes: Uint8Array) => string;
   readonly disk: Disk;
   readonly connections: Connections | undefined;
-  /** The isolate's memory count, to which `hold` adds. */
+  /** The used and free memory of the isolate's flights. */
   readonly memory: Pick<FlightMemory, "held" | "free">;
   readonly hold: Hold;
   readonly now: () => EpochMillis;
@@ -57,7 +60,7 @@ interface Job {
   readonly rank: number | undefined;
 }
 
-/** Why a job has no result. */
+/** Why an image was not transformed. */
 export type Untransformed = "not-asked" | "too-large" | "per-day" | "failed" | "slow";
 
 /**
@@ -67,14 +70,14 @@ export type Untransformed = "not-asked" | "too-large" | "per-day" | "failed" | "
 type Result = (Picture & { readonly outcome: "made" | "not-smaller" }) | Untransformed;
 
 /**
- * Transforms a job's image, and always reads or discards its body. Resolves to undefined if memory is short. Rejects
- * only if the disk fails.
+ * Transforms an image, and always reads or discards `job.body`. Resolves to undefined if memory is short. Rejects only
+ * if the disk fails.
  */
 export type Transform = (job: Job) => Promise<Result | undefined>;
 
 /**
- * One request's remaining time and its memory, across all attempts. `reserved` and `wanted` are lengths of the
- * original, in bytes.
+ * A transformation's remaining time and memory, across all attempts. Memory is `reserved` for an original of so many
+ * bytes, and `wanted` is the largest size requested.
  */
 interface Claim {
   readonly left: () => Millis;
@@ -85,7 +88,10 @@ interface Claim {
 /** Whether too little time is left to start a transformation, which would probably be billed without being used. */
 const isLate = ({ left }: Claim): boolean => left() < IMAGE_LIMITS.renditionTimeoutMillis;
 
-/** Whether a file begins like a PNG, a WebP or a GIF. Servers take the type from the name, which may be wrong. */
+/**
+ * Whether a file begins like a PNG, a WebP or a GIF. Content-Type is unreliable, because servers derive it from the
+ * file's extension.
+ */
 const mayBeLossless = (bytes: Uint8Array): boolean =>
   /^(?:\x89PNG|RIFF|GIF8)/.test(String.fromCharCode(...bytes.subarray(0, 4)));
 
@@ -139,15 +145,18 @@ export class Transformer {
   }
 
   /**
-   * The most memory that jobs and all other flights may hold together: half of the flights' and entries' shares. The
-   * rest is left for other requests.
+   * The most memory that transformations and fetches may hold together: half of the budget for fetches and cached
+   * responses. The rest is for other requests.
    */
   get #maxHeld(): number {
     const { held, free } = this.#ports.memory;
     return (held + free) / 2;
   }
 
-  /** Changes a claim's memory to that for an original of `length` bytes, if there is enough. */
+  /**
+   * Resizes a transformation's memory reservation to fit an original of `length` bytes. Returns false if memory is
+   * short.
+   */
   #reserve(claim: Claim, length: number): boolean {
     const { memory, hold } = this.#ports;
     const more = COPIES * (length - claim.reserved);
