@@ -20,8 +20,8 @@ export const EDGE_LIMITS = {
    */
   handshakeAttemptMillis: 2_000,
   /**
-   * How long a WebSocket handshake counts against its URL's limit of concurrent attempts if the origin responded with a
-   * page. A socket newly deployed there may be unreachable for this long.
+   * Only a few WebSocket handshakes for a URL are tried at a time. A handshake that gets a page blocks its slot for
+   * this long, which may delay a newly deployed WebSocket.
    */
   handshakePageMillis: 10_000,
   /**
@@ -39,8 +39,8 @@ export const EDGE_LIMITS = {
 
   // --- shards and shields that get more requests than they can process
   /**
-   * The delay above which a shard's response counts as queued: twice that of the farthest region. Clients still
-   * tolerate it, so load shedding holds the queue at this delay.
+   * A shard counts as having a queue if its responses take longer than this. Load shedding aims at this delay, twice
+   * the longest round trip between regions.
    */
   queuedMillis: 600,
 
@@ -50,9 +50,9 @@ export const EDGE_LIMITS = {
    * wait for these.
    */
   leadersOfHits: 16,
-  /** The interval at which a request that fetches for equal waiting ones shows them that it is still alive. */
+  /** How often a fetching request sends a heartbeat to the equal requests that wait for its response. */
   slotRenewedMillis: 1_000,
-  /** How often one request may fetch for equal waiting requests, if the responses keep arriving too late. */
+  /** How many times one request may fetch on behalf of a crowd, if the region keeps timing out or is overloaded. */
   leaderAttempts: 3,
   /**
    * The longest interval at which a request in a long waiting list checks whether the request that it waits for has
@@ -64,8 +64,8 @@ export const EDGE_LIMITS = {
   /** How long a failed or slow region comes last in the order, until one request tries it. */
   regionAvoidedMillis: 5_000,
   /**
-   * How long a probe may take while its shard has a request that must reach the origin only once
-   * (upstream/only-once.ts). Visitors wait this long for an uncached page if their region is lost without a sign.
+   * Timeout for probing a silent shard during a request that must reach the origin only once (upstream/only-once.ts).
+   * If a region vanishes, visitors wait this long for an uncached page.
    */
   slowProbeMillis: 4_000,
   /** The minimum network time for a region's response to count as slow. */
@@ -88,8 +88,8 @@ export const EDGE_LIMITS = {
 
   // --- the store of a data centre
   /**
-   * How long a request waits for the head of a record, and as long again for its body and for each MiB of that. The
-   * store is on the same network, and a shard is rarely farther away than this.
+   * Timeout for reading metadata from the data centre's store. The body gets this time again, plus this time per MiB.
+   * Beyond that, a shard would usually be faster.
    */
   storeReadMillis: 100,
   /** Timeout for a write to the data centre's store. No client waits for it. */
@@ -106,8 +106,8 @@ export const EDGE_LIMITS = {
 
   // --- checks of own responses against complete purges
   /**
-   * The interval at which an isolate fetches complete purges from a hub, to check responses against them. A thousand
-   * isolates send under two requests a second.
+   * How often an isolate fetches recently completed purges from a hub, to verify that it serves no purged response. A
+   * thousand isolates send under two requests a second.
    */
   selfCheckMillis: 600_000,
   /** The least time between an isolate's comparisons of stored responses with their origins. */
@@ -119,17 +119,19 @@ export const EDGE_LIMITS = {
   originCheckHits: 200,
 
   // --- bodies and keys
-  /** Chunk size for reading another node's body: sixteen times the runtime's default, for an eighth of the work. */
+  /**
+   * Chunk size for reading another node's body. It takes an eighth of the processor time of the runtime's default, 4
+   * KiB.
+   */
   bodyReadBytes: 64 * KiB,
-  /** Chunk size for a large object from its origin, and for stored segments. A shard's streams come in smaller chunks. */
+  /** Chunk size for reading a large object from its origin, and for reading stored segments. */
   segmentReadBytes: 256 * KiB,
 
   /** The largest object that is stored whole. A larger one without segments is forwarded and not stored. */
   entryBytes: 8 * MiB,
   /**
-   * Characters of one request header, or of all key cookies together, by which a route distinguishes responses. A
-   * request with a longer value bypasses the cache. Most values are far shorter; Next.js describes the previous page's
-   * layout in several hundred.
+   * The maximum length of a request header that selects a cached response, and of all `key.cookies` together. Longer
+   * values bypass the cache. Next.js's router sends a header of several hundred characters.
    */
   selectingCharacters: 1_024,
 
@@ -166,15 +168,15 @@ export const SHARD_LIMITS = {
    */
   bodyLingersMillis: 10_000,
   /**
-   * The maximum number of segments that are looked up in the cache before a large response begins. That many fill a
-   * region's disks at their default size.
+   * The maximum number of segments that are looked up in the cache before a large response begins. By default, a
+   * region's disks hold no more.
    */
   surveyedSegments: 4_096,
   /** Timeout for querying a shard about which segments it has stored: a round trip to the farthest region. */
   heldTimeoutMillis: 500,
   /**
-   * How long requests wait for a complete body that must be compared, or searched for a form's token, before it is
-   * shared.
+   * How long requests wait for a whole body that is checked before sharing: for CSRF tokens, or against another
+   * visitor's response.
    */
   contentMillis: 5_000,
   /** The maximum number of flights in one shard. Beyond it, requests get a 503. */
@@ -200,9 +202,7 @@ export const SHARD_LIMITS = {
   hotKeyWindowMillis: 5_000,
 
   // --- changes by unsafe methods
-  /**
-   * How long the response to an unsafe request waits for the other shards of the region, which are milliseconds away.
-   */
+  /** How long the response to a POST or the like waits for the region's other shards to invalidate the URL. */
   forgetTimeoutMillis: 1_000,
   /**
    * How long the response to an unsafe request waits until its invalidation is accepted by a hub, which in turn waits
@@ -223,9 +223,6 @@ export const SHARD_LIMITS = {
    * A URL that was changed by an unsafe method is not copied for this time, so the next change need not wait for edges.
    */
   changedUncopiedMillis: 60_000,
-  /**
-   * Timeout for a shard's call to its hub, as for a lease, and for sending purges to a shield. Without a lease, the
-   * route decides what the shard may serve.
-   */
+  /** Timeout for a shard's calls to its hub, such as to renew a lease, and for sending purges to a shield. */
   syncTimeoutMillis: 1_500,
 } as const;
