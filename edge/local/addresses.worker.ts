@@ -28,11 +28,11 @@ export async function addressReader(env: Environment): Promise<Database> {
   return reader;
 }
 
-/** The database if a request needs it, else one that knows no address. */
+/** Returns the IP geolocation database, or an empty stand-in if `headers` name no public address. */
 export const databaseFor = async (headers: Headers, env: Environment): Promise<Database> =>
   namesPublicAddress(headers) ? addressReader(env) : () => undefined;
 
-/** Whether the database could know an address in these headers. */
+/** Whether the headers give a public IP address for the client. */
 function namesPublicAddress(headers: Headers): boolean {
   const addresses = [headers.get("meridian-from"), parseClientAssertion(headers.get(CLIENT_HEADER) ?? "")?.address];
   return addresses.some((address) => address && parseIpAddress(address.trim())?.lookup !== undefined);

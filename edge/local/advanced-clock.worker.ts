@@ -25,7 +25,7 @@ const JUMPED_PATH = "/jumped";
 const SHORT_CALL = /\/(?:sync|exchange|apply|changed|counts|add)$/;
 
 let advancedMillis = 0;
-/** Short calls under way, by the name of the object that sends them. */
+/** The number of pending calls that match `SHORT_CALL`, by the calling Durable Object's name. */
 const calls = new Map<string | undefined, { count: number }>();
 
 const atStart: unknown = Reflect.get(bindings, ADVANCED_BINDING);
@@ -41,9 +41,8 @@ function advanceTo(millis: number): void {
 }
 
 /**
- * Handles `POST /advance?to=MILLISECONDS&when=quiet|now&mac=MAC`, signed with the cluster key: sets the clock so much
- * ahead of the machine's, unless it is further already. With `quiet`, the response is 409 while a fill or a short call
- * is under way.
+ * Handles `POST /advance?to=MILLISECONDS&when=quiet|now&mac=MAC`, signed with the cluster key. Sets the clock `to`
+ * milliseconds ahead of real time, but never back. With `quiet`, responds 409 during a fill or a `SHORT_CALL`.
  */
 export async function advanceClock(request: Request, env: Environment, fills: () => number): Promise<Response> {
   const { to = "", when, mac = "" } = Object.fromEntries(new URL(request.url).searchParams);
@@ -65,7 +64,10 @@ export async function advanceClock(request: Request, env: Environment, fills: ()
   return new Response(null, { status: 204 });
 }
 
-/** Wraps a Durable Object's bindings, so that its pending calls that match `SHORT_CALL` are counted. */
+/**
+ * Wraps a Durable Object's bindings to count pending calls to other nodes, so that a clock jump can wait for those
+ * calls.
+ */
 function counting({ id }: DurableObjectState, env: Environment): Environment {
   // Start from zero: the calls of this object's previous instance ended with that instance.
   const own = { count: 0 };
@@ -133,7 +135,10 @@ OriginClient.prototype.request = async function (this: OriginClient<unknown>, re
   return { ...outcome, headers: datedAt(epochMillis(Date.now() - advancedMillis), outcome.headers) };
 };
 
-/** An origin's headers, in a form that means the same to a clock that has jumped. */
+/**
+ * Adds a missing `Date`, and `Max-Age` for cookies, so that an origin's response does not look expired after a test's
+ * clock jump.
+ */
 function datedAt(originNow: EpochMillis, headers: readonly OriginHeader[]): OriginHeader[] {
   const dated = headers.map(([name, value]): OriginHeader => {
     const isDeletedAt = (now: number): boolean => cookieSetBy(value, epochMillis(now)).isDeleted;

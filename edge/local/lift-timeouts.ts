@@ -7,7 +7,10 @@ import { API_LIMITS } from "../../control-plane/api/limits.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../limits.ts";
 
-/** Some limits of one table, such as `EDGE_LIMITS`, with their `endless` and their `as-deployed` values. */
+/**
+ * Some timeouts from a table such as `EDGE_LIMITS`, in two sets: disabled (`endless`) and as in production
+ * (`as-deployed`).
+ */
 type Lifted = { readonly table: object } & Readonly<Record<Waits, object>>;
 
 const lifted = <Table extends object>(table: Table, names: readonly (keyof Table)[]): Lifted => ({
