@@ -56,7 +56,7 @@ export class BatchBuffer {
     return this.#gathered >= this.#limits.batchCharacters;
   }
 
-  /** The batches to send at `now`: those whose delivery has failed or was ended, and one with all new lines. */
+  /** The batches to send at `now`: those whose delivery failed or timed out, and one with all new lines. */
   due(now: number): readonly LineBatch[] {
     if (this.#lines.length > 0) this.#batchNewLines(now);
     return [...this.#batches].filter(([, until]) => until <= now).map(([batch]) => batch);

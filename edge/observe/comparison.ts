@@ -16,7 +16,10 @@ export type CookieComparison = {
   readonly route: string;
   /** The names, without "=", of the request's cookies that were not cleared for the URL. */
   readonly cookies: readonly string[];
-  /** `different` includes a private response. `unknown`: no content could be compared. */
+  /**
+   * Whether the visitor's response equalled the shared one. A private response counts as `different`. `unknown`:
+   * nothing could be compared.
+   */
   readonly verdict: "same" | "different" | "unknown";
 };
 
@@ -42,7 +45,7 @@ export function addCookies(
 }
 
 /**
- * Whether a cookie is named like a login. Such a cookie is compared while it is empty, and equal responses then must
- * not lead to advice to ignore it.
+ * Whether a cookie is named like a login. Advice must not ignore such a cookie, since comparisons test only its empty,
+ * logged-out value.
  */
 const hasLoginName = (name: string): boolean => commonRoleOf(name).isSession && !commonRoleOf(name).isIgnored;

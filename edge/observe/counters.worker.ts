@@ -30,14 +30,14 @@ import type { RequestRecord } from "./record.ts";
 import { learnWatch } from "./tail.worker.ts";
 
 /**
- * The maximum number of metric series that an edge attaches to one request to a shard. A third as many responses and
- * names from each top list go with them, and some popular URLs: 2 to 20 KiB in all.
+ * The maximum number of metric series that an edge attaches to one request to a shard. Each attached top list gets a
+ * third of this limit. The whole attachment takes 2 to 20 KiB.
  */
 export const SERIES_SENT_ALONG = 12;
 
 /**
- * The maximum number of pushes in which an idle edge sends its remaining counts to the meter: enough for a full list of
- * typical paths.
+ * The maximum number of messages in which an idle edge sends its remaining counts to the meter. Counts by path can need
+ * several.
  */
 const LAST_PUSHES = 6;
 
@@ -117,8 +117,8 @@ export function pushWhenQuiet(since: EpochMillis, { region, env, waitUntil }: Ba
 }
 
 /**
- * Sends an edge's remaining counts to the meter. Counts that went with a failed request are first resent to the same
- * shard, because only that shard knows whether they arrived.
+ * Sends an edge's remaining counts to the meter. Counts normally travel with requests to shards. An unacknowledged
+ * batch is first resent to its shard, which alone can detect a duplicate.
  */
 async function pushRest(counters: Counters, region: RegionId, env: Environment): Promise<void> {
   const to = counters.recipient;
@@ -151,7 +151,7 @@ export function addSentAlong(region: RegionId, headers: Headers): void {
   if (text !== null) addCounts(region, JSON.parse(text) as MeterPush);
 }
 
-/** Adds an edge's push, unless that was done before. */
+/** Adds an edge's batch of counts to the shards' counters. Ignores duplicates. */
 export function addCounts(region: RegionId, push: MeterPush): MeterAcknowledgement {
   shardCounters(region).add(push);
   return { v: 1, sequence: push.sequence };

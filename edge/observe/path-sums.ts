@@ -27,7 +27,7 @@ interface PathSum extends TopCounts {
   isShared?: true;
 }
 
-/** Adds up requests until their counts are sent, so that a known path costs one look-up. */
+/** Sums requests by path in a map, which is cheaper than updating the top lists each time. */
 export class PathSums {
   readonly #tops: Tops;
   readonly #sums = new Map<string, PathSum>();

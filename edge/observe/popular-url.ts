@@ -39,8 +39,7 @@ const MEDIA_TYPE = /^[\w.+-]{1,32}\/[\w.+-]{1,80}(?=\s*(?:;|$))/;
 
 /**
  * The entry that a request adds to the popular URLs, with the weight `requests`. Undefined if a refill must not or
- * cannot repeat the request. A page counts as gone only after a cached response, because an uncached one may depend on
- * its visitor.
+ * cannot repeat the request. A 404 or the like counts only if cached, because otherwise it may depend on the visitor.
  */
 export function popularUrlOf(record: RequestRecord, requests: number): PopularUrl | undefined {
   const { request, response } = record;
@@ -93,8 +92,8 @@ function isPublic({ request: { admitted }, response }: RequestRecord): boolean {
 }
 
 /**
- * Sets `isShared` if the URL is public, so that lists may show it without masking possible secrets. A page that is a
- * static file must also have come from the cache, because a single-page application serves it for `/reset/SECRET` too.
+ * Sets `isShared` if a URL is public, so that lists need not mask secrets in it. Static HTML needs a cache hit as
+ * proof, because a single-page application serves the same file for `/reset/SECRET`.
  */
 export function sharingOf(record: RequestRecord): Pick<TopCounts, "isShared"> {
   if (!isPublic(record)) return {};

@@ -33,8 +33,8 @@ interface RegionCheck {
 const regions = new Map<RegionId, RegionCheck>();
 
 /**
- * Checks that a cached response ignores no complete purge. Only the first responses after each query of the hub are
- * checked.
+ * Spot-checks that a served response had not been purged. Now and then it fetches completed purges from the hub, and
+ * tests the next few responses.
  */
 export function checkPurges({ request, response }: RequestRecord, { region, env, waitUntil }: Background): void {
   const { requestId, arrivedAt, received, admitted } = request;

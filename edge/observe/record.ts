@@ -134,12 +134,9 @@ export class RequestRecord {
   }
 
   /**
-   * The response as the meter of `region` keeps it for a look-up by request id. An edge has no address at which it
-   * could be queried, so this report travels with the counts. There is none:
-   * - for responses of shards, which remember their own, unless the request took another one's at the edge, or the
-   *   shard knew it by the route of an earlier version;
-   * - for hits from an edge's copies, which are the hottest path, and which Cache-Status explains;
-   * - if the route's residency excludes the region, or the request was refused before its route was known.
+   * The report that lets the meter of `region` look up this response by request id. Edges cannot be queried, so they
+   * send reports with their counts. Undefined for cache hits, for responses that a shard has recorded itself, for
+   * requests without a route, and if the route's residency excludes `region`.
    */
   reportFor(region: RegionId): TracedResponse | undefined {
     const { requestId, received, admitted } = this.request;
@@ -168,7 +165,7 @@ export class RequestRecord {
   }
 }
 
-/** Empty headers for computing a cache key's URL, which shows nothing from a request's headers. */
+/** Empty headers for `cacheKey`, because the key's URL does not depend on headers. */
 const NO_HEADERS = new HeadersList();
 
 /** The URL in a request's cache key. */

@@ -16,7 +16,7 @@ export const TOP_REQUESTS = 50;
 /** The burst and the rate per second at which an isolate traces requests whose `traceparent` demands it. */
 export const CLIENT_TRACES_BURST = 100;
 export const CLIENT_TRACES_PER_SECOND = 10;
-/** The maximum number of requests counted in one second, as a multiple of `TOP_REQUESTS`. */
+/** In a burst, the top lists sample at most this many times their usual requests per second. */
 const BURST = 4;
 const CLIENT_TRACES = { burst: CLIENT_TRACES_BURST, perSecond: CLIENT_TRACES_PER_SECOND };
 

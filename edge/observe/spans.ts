@@ -75,7 +75,7 @@ function tiersOf({ given }: RecordedResponse): { name: SpanName; took: number }[
   return tiers;
 }
 
-/** Methods that have a name in the conventions. Clients may invent others, which would fill the collector's indexes. */
+/** The HTTP methods that OpenTelemetry knows. Clients may invent others, which would fill the collector's indexes. */
 const METHODS: ReadonlySet<string> = new Set("CONNECT DELETE GET HEAD OPTIONS PATCH POST PUT TRACE".split(" "));
 
 function serverSpan({ line, request, response }: RequestRecord, region: RegionId) {
@@ -106,8 +106,8 @@ function serverSpan({ line, request, response }: RequestRecord, region: RegionId
 const FORWARD = /^[^;]+;fwd=(?:miss;detail=([\w-]+)|[\w-]+(?:;fwd-status=(\d+))?(?:;meridian-origin=([^;]+))?)/;
 
 /**
- * The request to the origin. Its status may differ from the client's, as after a revalidation, so it is read from the
- * member of the tier that contacted the origin. For a client's span, the conventions count 4xx as an error too.
+ * The span for the request to the origin. Its status comes from `Cache-Status`, because the visitor may get another, as
+ * after a 304. OpenTelemetry counts 4xx as an error on outgoing requests.
  */
 function clientSpan({ line, request: { admitted }, response }: RequestRecord) {
   const [, failure, status, named] = FORWARD.exec(response.given?.meta?.cacheStatus[0] ?? "") ?? [];
@@ -122,8 +122,8 @@ function clientSpan({ line, request: { admitted }, response }: RequestRecord) {
 }
 
 /**
- * The span attributes for the origin URL that a request for `path` went to. An origin that this configuration lacks
- * gets only its name.
+ * The span attributes that describe the origin `name`: its host, port and URL for `path`. An unknown origin yields only
+ * its name.
  */
 function targetAttributes({ config, route }: Admitted, name: string, path: string) {
   const address = config.origins[name]?.url;

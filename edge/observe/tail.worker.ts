@@ -23,7 +23,7 @@ const TAIL_GATHERED_MILLIS = 100;
  */
 const TAIL_PAUSE_MILLIS = 1_000;
 const TAIL_LINES = 100;
-/** Timeout for a report. Its requests then count as omitted. */
+/** Timeout for sending request lines to `meridian tail`. Lost lines are reported as omitted. */
 const TAIL_REPORT_MILLIS = 2_000;
 
 interface Watched {
@@ -36,7 +36,7 @@ interface Watched {
   plannedAt?: number | undefined;
 }
 
-/** The regions with listeners. */
+/** The regions that somebody is watching with `meridian tail`. */
 const regions = new Map<RegionId, Watched>();
 
 /** Records the listeners of `meridian tail` that a shard's response announces. */
