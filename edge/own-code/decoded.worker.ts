@@ -19,7 +19,8 @@ export interface View {
   /** The body with which `shown` was created. It is kept here because `clone` replaces a response's body. */
   readonly body: ReadableStream<Uint8Array> | null;
   /**
-   * Converts the code's result, which still has `body` unread, back to the original form, such as the compressed bytes.
+   * Undoes the view's changes, such as decompression, on a response returned by the team's code. `result` must still
+   * have `body`, unread.
    */
   restore(result: Response): Response;
 }
@@ -41,7 +42,10 @@ export function copyHeaders(names: readonly string[], from: Headers, to: Headers
   }
 }
 
-/** Notices whether code has accessed its headers. If not, the original response can be sent, which saves a copy. */
+/**
+ * A response that notes whether its headers were accessed. If not, they are unchanged, and the original response can be
+ * reused.
+ */
 class Shown extends Response {
   mayBeChanged = false;
   override get headers(): Headers {
@@ -106,7 +110,10 @@ export const byteStream = (source: ByteSource): ReadableStream<Uint8Array> =>
     cancel: () => source.cancel(),
   });
 
-/** Opens the decoder at the first read. Its closures must not capture the view, which would then be slow to collect. */
+/**
+ * Returns the decompressed bytes, opening the decoder lazily. A separate function, so that its closures do not delay
+ * the response's garbage collection.
+ */
 function decoding(encoded: ReadableStream<Uint8Array>, encoding: Encoding, after: After): ByteSource {
   let plain: ByteSource | undefined;
   const open = (): ByteSource => {

@@ -7,8 +7,8 @@ import { copyHeaders, decoded, type View, withBody } from "./decoded.worker.ts";
 
 class Encoded extends Response {
   /**
-   * Returns the decoded response. It also updates this response's headers, because code copies them to the body that it
-   * has edited.
+   * Returns this response decompressed. Also updates `this.headers` to match, because the team's code may reuse them
+   * for an edited body.
    */
   plain(): Response {
     const original = withBody(this.body, this);
@@ -33,7 +33,7 @@ class Encoded extends Response {
 const encodedCopy = ({ body, status, headers }: Response): Encoded =>
   new Encoded(body, { status, headers, encodeBody: "manual" });
 
-/** The view of a response with its compressed bytes. Undefined unless it is whole and compressed. */
+/** Presents a response to the team's code still compressed. Undefined for an uncompressed or partial response. */
 export function encoded(response: Response): View | undefined {
   if (!response.headers.has("content-encoding") || response.body === null || response.status === 206) return undefined;
   const shown = encodedCopy(response);

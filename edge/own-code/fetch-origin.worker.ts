@@ -45,7 +45,7 @@ function without(names: readonly string[], request: Request): Request {
   return copy;
 }
 
-/** A response of the origin. A partial one is a 304 or a 206 that the hook sees as a 200. */
+/** An origin's response. `isPartial`: it is a 304 or 206, shown to `fetchOrigin` as a 200. */
 interface Received extends View {
   readonly response: Response;
   readonly isPartial: boolean;
@@ -128,8 +128,8 @@ class HookRun {
   }
 
   /**
-   * Whether the hook must run again with a full 200, because it read the body of a 304 or a 206, made a new one, or
-   * changed the status or encoding.
+   * Whether `fetchOrigin` must run again with a full 200 instead of a 304 or 206. It must if it read or replaced the
+   * body, or changed the status or encoding.
    */
   #needsWhole(result: Response): boolean {
     const isMade = result.body !== null && !this.#received.some(({ body }) => body === result.body);
@@ -171,8 +171,8 @@ class HookRun {
   }
 
   /**
-   * Renames a Cache-Tag that the hook has added to Edge-Cache-Tag. Otherwise Meridian would warn that Cloudflare
-   * removes the header, which is true only for an origin's response.
+   * If `fetchOrigin` has set Cache-Tag, renames that header to Edge-Cache-Tag. Otherwise Meridian would wrongly warn
+   * that Cloudflare removes the header.
    */
   #withOwnTags(result: Response): Response {
     const tags = result.headers.get("cache-tag");
@@ -210,5 +210,8 @@ const asIs = (response: Response): View => ({
 const hidesMediaType = ({ headers }: Response): boolean =>
   /^multipart\/byteranges/i.test(headers.get("content-type") ?? "");
 
-/** Cancels a response's body. That fails while the hook reads it; such a body is aborted with its attempt. */
+/**
+ * Cancels a response's body. A body that is being read cannot be cancelled, and ends when the origin request is
+ * aborted.
+ */
 const discard = ({ body }: Response): void => void body?.cancel().catch(() => undefined);

@@ -38,8 +38,8 @@ export interface Visit {
 }
 
 /**
- * The visit for which the team's code is running; undefined in Meridian's own code. It is not looked up by `ctx`,
- * because tracing libraries wrap that.
+ * The visitor's request that the team's code is handling; undefined inside Meridian. `ctx` cannot serve as its key,
+ * because tracing libraries wrap `ctx`.
  */
 export const visits = new AsyncLocalStorage<Visit | undefined>();
 
@@ -47,8 +47,8 @@ export const visits = new AsyncLocalStorage<Visit | undefined>();
 const VISITOR_HEADERS = ["cf-connecting-ip", CLIENT_HEADER, DATA_CENTRE_HEADER, "meridian-from"];
 
 /**
- * Meridian as the team's code calls it, also by a plain `fetch`. `ownEncodings` is given if that code has a decoder of its
- * own, and lists the values of Accept-Encoding that are written in it.
+ * Wraps Meridian for the team's code, and patches the global `fetch`. If that code decompresses bodies itself,
+ * `ownEncodings` lists the Accept-Encoding values in its source.
  */
 export function forOwnCode(meridian: Meridian, platform: Platform, ownEncodings?: readonly string[]): Handler {
   async function call(request: Request, env: Environment, ctx: ExecutionContext, body: "plain" | "encoded") {

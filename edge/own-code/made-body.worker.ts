@@ -54,7 +54,9 @@ export async function withMadeBody(
   return withBody(made.body && byteStream({ read, cancel: source.cancel }), { status, headers });
 }
 
-/** Removes the validators that were copied from the headers of `others`, whose bodies are not this one. */
+/**
+ * Removes validators such as ETag from `headers` if they were copied from `others`, which describe different bodies.
+ */
 export function dropValidators(headers: Headers, others: readonly Headers[]): void {
   for (const name of OF_THE_BYTES) {
     const value = headers.get(name);

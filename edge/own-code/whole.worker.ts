@@ -10,15 +10,15 @@ import { HOOK_HEADERS, mergeNotModified } from "../http/validate.ts";
 import { byteStream, copyHeaders, type View, withBody } from "./decoded.worker.ts";
 
 /**
- * The maximum size of the origin's headers that are stored beside those from `fetchOrigin`. A response with more is
- * fetched in full when it has expired.
+ * The maximum size of the origin's unedited headers, which are saved so that `fetchOrigin` can see them after a 304. A
+ * response with larger headers is refetched instead of revalidated.
  */
 const ORIGINAL_CHARACTERS = 8 * KiB;
 
 export const CONDITIONS = ["if-none-match", "if-modified-since"] as const;
 export const RANGE = ["range", "if-range"] as const;
 
-/** The headers of an origin's response. Those of a 304 are completed by the `original` ones. */
+/** Returns an origin's response headers. For a 304, merges in `original`, the headers saved from the full response. */
 export function wholeHeaders({ status, headers }: Response, original: HeadersList | undefined): HeadersList {
   const received = HeadersList.from(headers);
   return status === 304 && original !== undefined
@@ -27,8 +27,8 @@ export function wholeHeaders({ status, headers }: Response, original: HeadersLis
 }
 
 /**
- * Saves the origin's headers in internal headers of the hook's result, except Set-Cookie, which is meant for one
- * response only.
+ * Saves the origin's unedited headers inside `result`, so that `fetchOrigin` can see them after a later 304. Set-Cookie
+ * is not saved.
  */
 export function keepOriginal(original: HeadersList, result: Headers): void {
   const text = JSON.stringify([...original].filter(([name]) => name !== "set-cookie"));
@@ -37,7 +37,7 @@ export function keepOriginal(original: HeadersList, result: Headers): void {
   result.set(HOOK_HEADERS.original, text);
 }
 
-/** What `keepOriginal` has noted in the response that an attempt revalidates. */
+/** Returns the origin's unedited headers, as saved with the cached response that is being revalidated. */
 export function originalOf({ stored }: HookedAttempt): HeadersList | undefined {
   try {
     return HeadersList.from(JSON.parse(stored?.get(HOOK_HEADERS.original) ?? ""));
