@@ -55,9 +55,8 @@ export class OwnRing {
   }
 
   /**
-   * The shard that owned `key` before the ring's last change, and may still have its response; undefined if that is
-   * this shard. Without a known change it is the current owner, because the request's sender may already use a newer
-   * ring.
+   * The shard that owned `key` in the previous ring, and may still have its response; undefined if that is this shard.
+   * If no previous ring is known, the current ring is used: the sender may have a newer one.
    */
   earlierOwner(key: string): number | undefined {
     this.#read();
