@@ -18,9 +18,8 @@ import type { CallResult } from "../tier/tier.ts";
 import type { RegionHealth } from "./region-health.ts";
 
 /**
- * How often living regions or shields may abort a request before its client gets an error. One may have crashed or
- * restarted. If it is aborted twice, the request or the origin's response is the likely cause, and each attempt
- * reaches the origin.
+ * After this many aborts by live regions or shields, a request fails. One abort may be a restart, but two suggest that
+ * the request is the cause. Every retry would load the origin.
  */
 const MAX_ABORTS = 2;
 

@@ -77,7 +77,7 @@ const withoutEndings = (path: string): string =>
     .map((segment) => (segment === "." || segment === ".." ? segment : withoutEnding(segment)))
     .join("/");
 
-/** Trims one segment. It uses no regular expression, because `/[. ]+$/` takes quadratic time for a long run of dots. */
+/** Strips leading spaces, and trailing dots and spaces, from a path component. `/[. ]+$/` would take quadratic time. */
 function withoutEnding(segment: string): string {
   let start = 0;
   let end = segment.length;

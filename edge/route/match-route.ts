@@ -13,12 +13,12 @@ import type { Config, Route } from "../../config/schema/schema.ts";
 export interface RouteSubject {
   /** The requested host in any case; a port is ignored. */
   readonly host: string;
-  /** The host that the client requested, if that is an alias of `host`. It selects passwords, but no route. */
+  /** The host that the client requested, if it is an alias of `host`. Used only to apply `actions.password`. */
   readonly alias?: string | undefined;
   /** Path without query, normalized. */
   readonly path: string;
   readonly method: string;
-  /** Whether the request meets a route's conditions. Without it, only routes without conditions match. */
+  /** Tests the request against a route's `when` conditions. If omitted, routes with conditions never match. */
   readonly meets?: (conditions: Conditions) => boolean;
 }
 

@@ -35,8 +35,8 @@ export type RouteChoice =
   | { readonly kind: "ambiguous"; readonly routes: readonly Route[] };
 
 /**
- * The routes that a request for this host, path and method may use, under either value of `strictPaths` and whichever
- * conditions it meets. Undefined is among them if it may match none.
+ * All routes that a request with this host, path and method could get, whatever its headers and `strictPaths`. The set
+ * contains `undefined` if possibly no route matches.
  */
 export function possibleRoutes(
   routes: readonly Route[],
@@ -97,8 +97,8 @@ function redirectingRoute(routes: readonly Route[], subject: RouteSubject): Rout
 }
 
 /**
- * Whether the origin of `route` may get a path in the client's spelling. An origin that routes without unescaping does
- * not find `/%70ublic/a` in `/public/`, and may serve it from what another route protects, or what no route exposes.
+ * Whether a path may go to the origin of `route` without normalization. An origin may not unescape `/%70ublic/a`, so
+ * the literal path must also match a route with that origin and no extra protection.
  */
 export function allowsSpelling(
   routes: readonly Route[],
@@ -145,10 +145,10 @@ const smallLetters = (text: string): string => text.toUpperCase().toLowerCase().
 const NONE: ReadonlySet<Route> = new Set();
 
 interface FoldedRoute extends CompiledRoute {
-  /** `folded` tests one interpretation of a path against the route's patterns, and `small` does so in lower case. */
+  /** Tests a path, as an origin might normalize it, against the route's patterns. `small` tests in lower case. */
   readonly folded: (reading: string) => boolean;
   readonly small: (reading: string) => boolean;
-  /** All lower-case interpretations of the route's paths that have no `*`. */
+  /** The route's wildcard-free paths in lower case, in each form that an origin might normalize them to. */
   readonly exact: ReadonlySet<string>;
 }
 
@@ -207,8 +207,8 @@ function fold(routes: readonly Route[]): Folding {
 }
 
 /**
- * The ways in which an origin may read a pattern, with its `*` unchanged. An unprotected route gets only a few, so that
- * it never hides a later protected route.
+ * The equivalent spellings of a route's pattern, such as unescaped. Only protected routes get all spellings, or an
+ * unprotected route might capture a later protected route's paths.
  */
 function readingsOfPattern(pattern: string, route: Route): string[] {
   const [open, end] = [pattern.startsWith("*") ? "*" : "", pattern.endsWith("*") && pattern.length > 1 ? "*" : ""];

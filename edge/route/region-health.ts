@@ -18,8 +18,8 @@ export const PROBE_INTERVAL_MILLIS = 5_000;
 /** A slow response takes longer than `slowFromMillis`, and this many times as long as the region's fastest one. */
 export const SLOW_TIMES = 5;
 /**
- * A region is avoided if its responses remain slower than this. A merely overloaded region stays below it, because
- * shedding holds its delay at `queuedMillis`. That is intended: its clients would overload the next region.
+ * A region is avoided if its responses remain slower than this. The value exceeds `queuedMillis`, so that a merely
+ * overloaded region keeps its clients: moving them would overload the next region.
  */
 export const VERY_SLOW_FROM_MILLIS = 1_000;
 
@@ -29,7 +29,7 @@ export type AvoidedBecause = "lost" | "slow";
 interface Pause {
   /** How many times in a row the region has been avoided, including this one. */
   readonly count: number;
-  /** When the first of the region's consecutive pauses began. */
+  /** Since when the region has been avoided without recovering. */
   readonly since: EpochMillis;
   readonly because: AvoidedBecause;
   readonly from: EpochMillis;
@@ -69,14 +69,14 @@ export class RegionHealth {
   }
 
   /**
-   * Like `requested`, for a message whose response shows only that the region is alive. It cannot end the pause of a slow
-   * region, so it does not begin the next one either: a region that gets nothing else would be avoided for ever.
+   * Like `requested`, for a message that does not measure the region's speed. Slow regions are left unchanged, or such
+   * messages could keep extending the time for which a region is avoided.
    */
   notified(region: RegionId, now: EpochMillis): void {
     if (this.#of(region).pause?.because !== "slow") this.requested(region, now);
   }
 
-  /** Records that the region responded, which ends its pause unless the region is still slow. */
+  /** Records that the region responded. It stops being avoided, unless it is still slow. */
   responded(region: RegionId, { sentAt, at, onTheWay }: Heard): void {
     const known = this.#of(region);
     if (onTheWay === undefined) {

@@ -12,17 +12,18 @@ import { REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import { between, type EpochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { towardsShield } from "./towards-shield.ts";
 
-/** The least time over which a region's round trip is measured: an overload has ended by then. */
+/** The minimum period for measuring a region's round trip, long enough to outlast a brief overload. */
 export const TRIP_MEASURED_MILLIS = 60_000;
 /**
- * The least number of responses in a measurement. The fastest counts, because an overload delays some less than others.
+ * The minimum number of responses for measuring a region's round trip. Only the fastest response counts, since queues
+ * distort it least.
  */
 const TRIP_RESPONSES = 8;
 /** A measured round trip is dropped after this time without a response: most network trouble is over by then. */
 export const TRIP_RETENTION_MILLIS = 1_800_000;
 /** A region overtakes another only if it is faster by more than this, because a switch causes misses. */
 const FASTER_BY_MILLIS = 20;
-/** A region must also be faster by this percentage to overtake another. This margin matters for distant regions. */
+/** To rank above another region, a region must be faster by this percentage, and by `FASTER_BY_MILLIS`. */
 const FASTER_BY_PERCENT = 33;
 
 interface KnownTrip extends Trip {
@@ -39,7 +40,7 @@ export interface TripSample {
   readonly at: EpochMillis;
 }
 
-/** The round trips that one isolate knows: at most one list for each data centre in the table and each shield. */
+/** Ranks the regions by their round-trip time from a data centre. Keeps one ranking per data centre and shield. */
 export class RoundTrips {
   readonly #trips = new Map<string, readonly KnownTrip[]>();
 
@@ -92,7 +93,7 @@ function measured(trip: KnownTrip, { roundTrip, at }: TripSample): KnownTrip {
 const isOutdated = ({ measuredAt }: KnownTrip, now: EpochMillis): boolean =>
   measuredAt !== undefined && between(measuredAt, now) > TRIP_RETENTION_MILLIS;
 
-/** The trips in their previous order, except that none follows a clearly slower one. */
+/** Re-ranks regions by round trip. A region moves up only past a clearly slower region. */
 export function inOrder<Known extends Trip>(trips: readonly Known[]): readonly Known[] {
   const ordered: Known[] = [];
   for (const trip of trips) {

@@ -22,16 +22,16 @@ export function passwordsAt(route: Route, { host, alias = host }: Pick<RouteSubj
   return Object.fromEntries(rules.map(({ layer, secret }) => [layer, secret]));
 }
 
-/** Whether, at this host, `route` accepts its own password where `other` requires a different, site-wide one. */
+/**
+ * Whether `route` would bypass the site-wide password that protects `other` at this host, by having a different
+ * password.
+ */
 export function replacesSitePassword(route: Route, other: Route, subject: RouteSubject): boolean {
   const own = passwordsAt(route, subject).route;
   const { site, route: othersOwn } = passwordsAt(other, subject);
   return own !== undefined && site !== undefined && othersOwn === undefined && own !== site;
 }
 
-/**
- * Whether `route` has its own password and `other` a site-wide one, so that `replacesSitePassword` may hold at some
- * host.
- */
+/** Whether `route` has its own password while `other` has a site-wide one. Hosts are not considered. */
 export const mayReplaceSitePassword = (route: Route, other: Route): boolean =>
   layersOf(route).route.password !== undefined && layersOf(other).site.password !== undefined;

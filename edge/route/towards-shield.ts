@@ -8,8 +8,8 @@ import type { Trip } from "../../config/runtime/geo/expected-trip.ts";
 import type { Coordinates, RegionId } from "../../config/runtime/geo/regions.ts";
 
 /**
- * How much longer than the shortest a region's round trip may be, if it is to be preferred for lying on the way to the
- * shield.
+ * A region on the way to the shield may be preferred to the nearest region, if its round trip is at most this much
+ * longer.
  */
 export const ALMOST_AS_NEAR_MILLIS = 10;
 

@@ -99,9 +99,8 @@ function placeOfCountry(code: string | undefined, source: Place["source"]): Plac
 }
 
 /**
- * The last resort for a client's place: the region's coordinates, without a country, since keys and preferences would
- * rely on that. Without a region it is western Europe, near the centre of the hemisphere with the most land, which
- * minimises the error.
+ * The last resort for a client's place: the region's coordinates. No country is guessed, because cache keys and routing
+ * would trust it. Without a region, western Europe is assumed, being central to most land.
  */
 const placeOfRegion = (region: RegionId | undefined): Place => ({
   coordinates: REGIONS[region ?? "weur"].place,

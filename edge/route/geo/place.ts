@@ -14,8 +14,8 @@ export interface Place {
   /** Where the client's connection ends. Absent in the local run, which emulates distances from the client itself. */
   readonly dataCentre?: DataCentre;
   /**
-   * `meridian-from`: the client's claim, in local mode; `cf`: the platform's `request.cf`; `database`: its address in
-   * the MaxMind database; `region`: nothing is known, so the place of the region that it reached is used.
+   * How the client was located. `meridian-from`: by that header, in the local run. `cf`: by `request.cf`. `database`:
+   * by IP address, in the MaxMind database. `region`: by the region that the client reached.
    */
   readonly source: "meridian-from" | "cf" | "database" | "region";
 }
