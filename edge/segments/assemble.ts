@@ -40,7 +40,10 @@ export type Need = "now" | "ahead";
 /** Opens a segment; rejects with a `SegmentError`. */
 export type OpenSegment = (index: number, need: Need) => Promise<OpenedSegment>;
 
-/** `full-window`: the segments ahead are requested together with the first, which saves two round trips. */
+/**
+ * How a download starts reading ahead: gradually (`slow-start`), or with `SEGMENTS_AHEAD` segments at once
+ * (`full-window`).
+ */
 export type WindowMode = "slow-start" | "full-window";
 
 interface OpeningSegment {
@@ -57,8 +60,8 @@ interface CurrentSegment extends OpenedSegment {
 }
 
 /**
- * The bytes that all bodies in the isolate are reading ahead; at most the flights' share of memory. Each body's next
- * segment is not counted, because its bytes stay at the shard until they are read.
+ * The bytes that this isolate's downloads have reserved for reading ahead; at most `flightMemory.share`. Each
+ * download's next segment is excluded, because it stays at its shard until read.
  */
 let readAheadBytes = 0;
 
@@ -83,7 +86,7 @@ export function assemble(
   let toSend = range.first;
   let current: CurrentSegment | undefined;
   let isClosed = false;
-  /** What this body has counted in `readAheadBytes` for the chunk that its reader is sending. */
+  /** The bytes added to `readAheadBytes` for the chunk that is being sent. */
   let chunkBytes = 0;
 
   const request = (need: Need): void => {
@@ -206,8 +209,8 @@ export function assemble(
 const noLongerNeeded = (): void => undefined;
 
 /**
- * Reads a segment of at most `size` bytes into memory. Left unread, it would take memory at its shard, which serves any
- * number of edges, and one of the request's six connections.
+ * Reads a segment of at most `size` bytes into memory. An unread segment would hold memory at its shard, and block a
+ * connection. The platform allows a request only six.
  */
 async function buffered({ source, isStored }: OpenedSegment, size: number): Promise<OpenedSegment> {
   const chunks: Uint8Array[] = [];

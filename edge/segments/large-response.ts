@@ -39,7 +39,7 @@ export interface EdgeSegmentPorts {
   readonly segment: (request: TierRequest) => Promise<UpstreamResult>;
   /** Which of these segments their owners have stored; `request` is a request for any of them. Never rejects. */
   readonly stored: (request: TierRequest, indexes: readonly number[]) => Promise<ReadonlySet<number>>;
-  /** Called for each range that is opened. `served` resolves once no more of it is read. */
+  /** Called when streaming of a byte range starts. `served` resolves to the bytes sent when it stops. */
   readonly onOpen: (served: Promise<ServedBytes>) => void;
   /** The object's segments in the data centre's store. Absent if they must not be stored there. */
   readonly near?: NearSegments | undefined;
@@ -79,12 +79,14 @@ export class LargeResponse {
   readonly #manifest: ManifestResponse;
   readonly #isLast: boolean;
   /**
-   * The segments that `#isReplaced` fetched early. They count as fetched, although they are stored by the time they are
-   * read.
+   * The segments fetched early to detect a replaced object. Metrics count them as fetched, although the later read is a
+   * hit.
    */
   readonly #fetchedEarly = new Set<number>();
 
-  /** `manifest`: a shard's response to `request`. `isLast`: the request fails if the object was replaced. */
+  /**
+   * `manifest` is a shard's response to `request`. `isLast`: no retries remain, so a replaced object causes an error.
+   */
   constructor(ports: EdgeSegmentPorts, request: TierRequest, manifest: ManifestResponse, isLast: boolean) {
     this.#isLast = isLast;
     this.#ports = ports;
@@ -119,14 +121,17 @@ export class LargeResponse {
   }
 
   /**
-   * How far to read ahead at first. If the manifest came from a shield, so will the segments, and the full window hides
-   * that distance. A media player may want only the first.
+   * How fast to start reading ahead. Starts at full speed if the object comes from a shield, to hide the distance.
+   * Media players start slowly, since they may stop early.
    */
   get #windowMode(): WindowMode {
     return this.#manifest.meta.timings.shield === undefined || isPlayed(this.#request) ? "slow-start" : "full-window";
   }
 
-  /** The response from the data centre's store, under the edge's own lease. */
+  /**
+   * Starts serving the object from the data centre's store. Returns `not-near` if segments are missing or the lease has
+   * expired.
+   */
   async #beginNear(): Promise<UpstreamResponse | "not-near"> {
     const { head: manifest, ...meta } = this.#manifest.meta;
     const indexes = segmentsWith(manifest.segments, bytesWanted(this.#request, this.#manifest, manifest.segments));
@@ -141,8 +146,8 @@ export class LargeResponse {
   }
 
   /**
-   * Begins the response by reading its first bytes. `owner` skips the data centre's store, because only the segment's
-   * shard can renew the lease.
+   * Begins the response by reading its first bytes. With `owner`, the first segment comes from its shard, which renews
+   * an expired lease.
    */
   async #start(from: "anywhere" | "owner" = "anywhere"): Promise<Start> {
     const { segment, onOpen, near, fetchFromOrigin } = this.#ports;
@@ -249,8 +254,8 @@ export class LargeResponse {
   }
 
   /**
-   * For how long the response may be released, counted from the manifest's request. The first segment's owner has checked
-   * the manifest against the purges that it knows, so its lease counts like that of the manifest's shard.
+   * How long the response may be released, counted from when the manifest was requested. The first segment's shard may
+   * extend this time, because it has also checked the manifest for purges.
    */
   #validFor({ first }: BegunResponse): ResponseMeta["validFor"] {
     const { meta, requestAt } = this.#manifest;
@@ -266,8 +271,8 @@ export class LargeResponse {
   }
 
   /**
-   * The final response, with its metadata. `fetching` is the first attempt, which shows where the first segment came
-   * from.
+   * Adds the metadata to `begun`, for sending. `fetching` is the result before any lease renewal, and shows the first
+   * segment's real source.
    */
   #released(begun: BegunResponse, fetching: BegunResponse, share: ServedBytes | undefined): UpstreamResponse {
     const first = fetching.first === "near" ? FROM_NEAR : fetching.first?.meta;
@@ -307,7 +312,10 @@ export class LargeResponse {
     return this.#afterWait({ ...this.#manifest, ...failed });
   }
 
-  /** Adds the wait for segments to the shard's time. Counted as network time, it would make the region look slow. */
+  /**
+   * Adds the wait for segments to `timings.shard`. Otherwise the wait would count as network time, and the region would
+   * look slow.
+   */
   #afterWait(response: UpstreamResponse & { readonly meta: ResponseMeta }): UpstreamResponse {
     const responseAt = this.#ports.now();
     const before = response.meta.timings;
@@ -317,7 +325,7 @@ export class LargeResponse {
 }
 
 /**
- * Whether a request has a range without an end, as from a media player. It should start at once, and may never read the
+ * Whether a request has an open-ended range, as media players send. Players need a quick start, and may never read the
  * last segment.
  */
 const isPlayed = ({ headers }: TierRequest): boolean => headers.get("range")?.endsWith("-") === true;

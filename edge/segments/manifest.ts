@@ -24,7 +24,7 @@ import { isSegment, SEGMENT_REPLACED } from "./segments.ts";
 export const takesManifest = ({ takesHead, askedAs, tier }: RequestContext): boolean =>
   takesHead === (askedAs === "earlier-owner" ? askedAs : tier);
 
-/** The response to `request` that a manifest stands for, with the request's range applied. `openAt` provides the bytes. */
+/** Turns a manifest into a response with a body, limited to the requested range. `openAt` provides the bytes. */
 export function withContent(
   { method, headers: requestHeaders, context: { requestId } }: TierRequest,
   response: ManifestResponse,
@@ -74,8 +74,8 @@ export function segmentIn(result: UpstreamResult, requested: SegmentRequest): Op
 }
 
 /**
- * Wraps a shard's next tier, so that each manifest comes with a body, which requests the segments from that tier when
- * it is read. Only a shard that forwards the response without storing it reads that body.
+ * Wraps `upstream` so that a large object's manifest arrives with a body. Reading that body fetches the segments. A
+ * shard reads it only to forward the response without storing it.
  */
 export const withBodies =
   (upstream: Upstream): Upstream =>

@@ -31,17 +31,19 @@ export class NearSegments {
   readonly #until: EpochMillis;
   #lookups = 0;
   /**
-   * Segments that the client read so slowly that their memory reservation expired. They are retried at their shards,
-   * which can wait.
+   * Segments from the data centre's store whose memory reservation expired because of a slow client. A retry streams
+   * them from their shards instead.
    */
   readonly #stalled = new Set<number>();
   /** Whether the store has a segment, as far as this response has seen. */
   readonly #seen = new Map<number, boolean>();
   readonly #writing = new Set<Promise<unknown>>();
-  /** The segments that the store's list names, if this response has read that list. */
+  /** The segments that the data centre's store probably has. Undefined until its index record is read. */
   #listed: ReadonlySet<number> | undefined;
 
-  /** `name` identifies the fetch of the manifest. `freshFor`: how long the manifest can still be used. */
+  /**
+   * `name` changes whenever the manifest is fetched or revalidated. `freshFor`: how long the manifest remains usable.
+   */
   constructor(ports: NearPorts, name: string, set: SegmentSet, freshFor: Millis) {
     this.#ports = ports;
     this.#name = name;
@@ -49,7 +51,10 @@ export class NearSegments {
     this.#until = addMillis(ports.now(), millis(Math.min(freshFor, EDGE_LIMITS.copyStoredMillis)));
   }
 
-  /** Those of these segments that the store probably has, and that one response may take from it. */
+  /**
+   * Returns the `indexes` whose segments the data centre's store probably has. Only the first `STORE_SEGMENTS` are
+   * considered.
+   */
   async listedAmong(indexes: readonly number[]): Promise<ReadonlySet<number>> {
     const listed = this.#listed ?? (await this.#readList());
     this.#listed = listed;
@@ -102,8 +107,8 @@ export class NearSegments {
   }
 
   /**
-   * Once the response has `ended`, updates the store's list of segments with what was found or written. Only a response
-   * that has read the list does so.
+   * After `ended`, updates the record that lists which segments the data centre's store has. Does nothing unless
+   * `listedAmong` was called.
    */
   closeAfter(ended: Promise<unknown>): void {
     this.#ports.waitUntil(ended.then(() => this.#correctList()));

@@ -18,7 +18,9 @@ export type FetchPart = (part: HeadersList) => Promise<UpstreamResponse>;
 /** The failures that concern only a segment's owner, so that the edge's own request may succeed. */
 const RESUMABLE: readonly SegmentError["reason"][] = [SEGMENT_FAILURES.noStorage, ORIGIN_FAILURES.challenged];
 
-/** The bytes `range` of an object: from `segments`, and from the origin once an owner cannot provide them. */
+/**
+ * Streams a range of an object from `segments`. If a shard cannot supply a segment, fetches the rest from the origin.
+ */
 export function resuming(segments: ByteSource, set: SegmentSet, range: ByteRange, fetchPart: FetchPart): ByteSource {
   let source = segments;
   let position = range.first;

@@ -11,10 +11,7 @@ import { type ByteRange, rangeSpecs, readContentRange, readUnsatisfiedLength } f
 import { tagOfSegments } from "../sharing/ranges.ts";
 import type { SegmentRequest, SegmentSet } from "../tier/wire.ts";
 
-/**
- * The size of a large object's segments, which are placed and fetched separately. Sizes from 0.5 to 2 MiB hardly lower
- * the hit ratio.
- */
+/** The size of the segments into which a large object is split. The hit ratio is similar from 0.5 to 2 MiB. */
 export const SEGMENT_BYTES = 1 * MiB;
 /**
  * The largest object that is stored on disk in one piece. A larger one is split into segments if possible, and
@@ -25,7 +22,7 @@ export const WHOLE_BYTES = 1.75 * MiB;
 
 /** The status of a shard's response to a segment request if the object was replaced, or its manifest was purged. */
 export const SEGMENT_REPLACED = 412;
-/** A shard's status when it does not have the segment, and was not to fetch it. */
+/** The HTTP status for a cache-only request for a segment that the shard lacks. */
 export const SEGMENT_ABSENT = 416;
 
 /** The segments for an object of `total` bytes; undefined if it has to stay in one piece. */
