@@ -50,7 +50,7 @@ export class EdgeVersion {
   readonly #contents = new WeakMap<EdgeConfig, VersionContent>();
   /** The newest version that the edge has heard of. It may not have been able to get that version. */
   #newest: VersionRecord | undefined;
-  /** Whether no region has responded to the last query. */
+  /** Whether all regions seemed unreachable at the last attempt. */
   #areRegionsSilent = false;
   /** When the current version was last confirmed, measured by when the confirming request was sent to a shard. */
   #confirmedAt = 0;
@@ -78,9 +78,8 @@ export class EdgeVersion {
   }
 
   /**
-   * Whether the edge uses another version than `config`. Call it before doing something that no shard checks. While
-   * such requests come often, none of them waits: the version is confirmed in the background, at half of the time for
-   * which it may be used.
+   * Whether `config` is no longer the edge's current version. Call it before acting without a shard, as for a redirect.
+   * Waits for a shard only if the last confirmation has expired; frequent calls renew it in the background.
    */
   async isOutdated(config: Config, ports: VersionPorts): Promise<boolean> {
     const age = Math.abs(this.#now() - this.#confirmedAt);
@@ -104,8 +103,8 @@ export class EdgeVersion {
   }
 
   /**
-   * Whether the edge has left `config`, because a shard has `named` another version. The edge may have to fetch that
-   * version.
+   * Whether another version has replaced `config`. Call it when a shard announces the version `named`. May fetch that
+   * version first.
    */
   async isSuperseded(config: Config, named: VersionId, ports: VersionPorts): Promise<boolean> {
     // Another request may already have switched to the new version.
@@ -144,7 +143,7 @@ export class EdgeVersion {
     return this.#differsFrom(before, ports);
   }
 
-  /** A request has reached no region, so the next query is unlikely to get a response either. */
+  /** Notes that no region was reachable, so that the next version check queries the regions in parallel. */
   expectSilence(): void {
     this.#areRegionsSilent = true;
   }
@@ -187,7 +186,10 @@ export class EdgeVersion {
     return this.#current?.config.handledUnder.version === version;
   }
 
-  /** Takes over the version that a shard has named, unless a later query has already got its response. */
+  /**
+   * Switches to a version that a shard has announced. `question` numbers the queries to shards, so that outdated
+   * replies are ignored.
+   */
   async #adopt(
     { version, content }: VersionTold,
     question: number,
@@ -227,8 +229,8 @@ function firstResponse(responses: readonly Promise<VersionTold | undefined>[]): 
 }
 
 /**
- * Whether the stored record has the edge's version or a later one. Clocks differ, so `follows` decides between records
- * that are close in time.
+ * Whether `record` has the same version as `own`, or a later one. Clocks differ, so records close in time are ordered
+ * by their predecessors.
  */
 function isLater(record: VersionRecord, own: VersionRecord): boolean {
   if (record.version === own.version) return true;

@@ -62,8 +62,8 @@ const withoutRedirects = (config: Config): Config => ({
 const noRedirect = <Of extends object>(actions: Of): Of => ({ ...actions, redirect: undefined });
 
 /**
- * Caches validated versions. A preview explains hundreds of URLs under the same two, and a large one takes long to
- * validate.
+ * Caches validated versions. Validation can be slow, and previewing a configuration needs the same versions for
+ * hundreds of URLs.
  */
 const validated = new WeakMap<VersionContent, Config>();
 

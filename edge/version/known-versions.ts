@@ -15,7 +15,7 @@ import type { Config } from "../../config/schema/schema.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 import { canonicalUrls } from "../request/cache-key.ts";
 
-/** A version as a whole configuration, and as it was written. */
+/** A version of the configuration: the resolved `config`, and its source settings. */
 export interface WholeVersion {
   readonly config: Config;
   /** The version as it was written. Absent for the compiled version. */
@@ -49,7 +49,7 @@ export class KnownVersions {
     this.#onSpelling();
   }
 
-  /** The canonical URLs of entries that a purged URL matches, under any known version. */
+  /** Normalizes a purged URL for matching cache entries, under every known version's key rules. */
   canonicalUrls = (url: string): readonly string[] => {
     const found = canonicalUrls(this.#compiled.routes)(url);
     return this.#versions.size === 0 ? found : [...new Set([...found, ...this.otherUrls(url)])];

@@ -8,9 +8,15 @@ import type { VersionContent, VersionId } from "../../config/runtime/version.ts"
 import { type DataCentreStore, STORE_RECORD_BYTES } from "../store/data-centre-store.ts";
 
 const NAME = "version";
-/** The record is kept for a year, because even an old one is newer than the deployed configuration. */
+/**
+ * How long a data centre stores its newest version: a year. The alternative, the deployed configuration, is older
+ * still.
+ */
 const RETENTION_MILLIS = millis(365 * 86_400_000);
-/** The pause between an isolate's writes. The first is short, because another isolate may be writing the prior version. */
+/**
+ * How soon an isolate rewrites a new version to the data centre's store. Short, because another isolate may have
+ * overwritten it with the previous version.
+ */
 const FIRST_PAUSE_MILLIS = 10_000;
 const PAUSE_MILLIS = 60_000;
 /**
@@ -25,7 +31,7 @@ export interface VersionRecord {
   readonly version: VersionId;
   /** The version's settings. Absent for the compiled version, and for one that is too large for the store. */
   readonly content?: VersionContent | undefined;
-  /** The version that the edge used before. The clocks of two isolates cannot order records that are seconds apart. */
+  /** The previous version. Of two records seconds apart, it shows which is newer, since isolates' clocks differ. */
   readonly follows?: VersionId | undefined;
   /** When a shard last confirmed the version. */
   readonly confirmedAt: EpochMillis;
@@ -49,7 +55,7 @@ export async function readRecord({ store }: HostStore): Promise<VersionRecord | 
 export class RecordWriter {
   readonly #written = new Map<string, { readonly version: VersionId; readonly dueAt: number }>();
 
-  /** Writes the record, unless this isolate has just written its version. Never rejects. */
+  /** Writes `record` to the data centre's store, unless this isolate recently wrote the same version. Never rejects. */
   write({ host, store }: HostStore, record: VersionRecord): Promise<unknown> | undefined {
     const { version, confirmedAt } = record;
     const last = this.#written.get(host);
