@@ -65,9 +65,8 @@ const ratiosOf = ({ requests, regions, shards, hits }: Traffic, measured: readon
   ratiosAt(measured, { regions, shards, perRegion: requests / MONTH_SECONDS / regions, hits });
 
 /**
- * The usage of the hubs' heartbeats in a month, beyond what `measured` includes: their calls to shards, and all
- * heartbeats while a region is quiet. A region below the lowest measured request rate counts as busy at that rate for
- * part of the month, and quiet for the rest.
+ * The monthly usage of hubs' heartbeats that `measured` lacks. It lacks their calls to shards, and all heartbeats of
+ * quiet regions. A region below the lowest measured request rate counts as quiet for part of the month.
  */
 function heartbeatsOf(
   { requests, regions, shards }: Traffic,

@@ -30,10 +30,7 @@ export interface BusyRegion {
   readonly needed: number;
 }
 
-/**
- * The regions that need more shards. A region is listed twice if it has too many requests, and its connections need
- * even more shards.
- */
+/** The regions that need more shards. A region may appear twice: for its request rate, and for its connections. */
 export function busyRegions(
   regions: readonly { readonly id: RegionId; readonly shards: number }[],
   stats: Pick<Stats, "at" | "regions" | "total" | "slowOrigins" | "heldOrigins">,
@@ -77,8 +74,8 @@ function ratesOfShards(report: Report, since: number): { readonly requests: numb
 }
 
 /**
- * The shares of a region's requests that were cacheable, and that were hits at the edge. With a hit ratio of 0, all
- * count as cacheable.
+ * The shares of a region's requests that were cacheable, and that were edge hits. Without hits, the cacheable share is
+ * unknown and assumed to be 1.
  */
 function sharesOf({ requests, hitRatio, hitsFrom }: Report): { readonly cacheable: number; readonly edgeHits: number } {
   if (hitRatio === null) return { cacheable: 0, edgeHits: 0 };

@@ -71,9 +71,8 @@ function within(measured: readonly Measured[], name: keyof Load, value: number):
 }
 
 /**
- * Interpolates the usage along one dimension of the load, such as shards, at the value `at`. `of` reads that dimension,
- * and `ratios` evaluates the measurements that share a value. Outside the measured range, it extrapolates from the
- * nearest two values.
+ * Interpolates or extrapolates `measured` linearly along one axis, such as the number of shards, to the position `at`.
+ * `of` gives a measurement's position. `ratios` combines the measurements at one position.
  */
 function along(
   measured: readonly Measured[],
