@@ -23,7 +23,7 @@ export interface PageControls {
   lookUp(text: string, from?: string): void;
   /** Purges the URL that is open in the dialog. */
   purgeOpened(): void;
-  /** Requests the open receipt again. */
+  /** Reloads the purge receipt shown in the dialog. */
   readReceipt(): void;
   /** Fetches the open receipt again, and saves it as a file. */
   downloadReceipt(): void;

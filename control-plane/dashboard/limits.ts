@@ -10,7 +10,7 @@ export const DASHBOARD_LIMITS = {
    * Object requests an hour.
    */
   dashboardIdleRegionMillis: 30_000,
-  /** The timeout of an API request. A later response would be five refreshes old. */
+  /** The timeout of an API request. Later data would be outdated. */
   dashboardResponseMillis: 10_000,
   /**
    * The period over which current rates are averaged. Regions report in batches, so rates over a shorter period would
@@ -46,7 +46,7 @@ export const DASHBOARD_LIMITS = {
    * screen.
    */
   topRows: 10,
-  /** How many rows the URL table shows (its search finds the rest), and the list of configuration versions. */
+  /** How many rows the URL table shows. Its search finds the rest. */
   urlRows: 20,
   versionRows: 4,
   /**

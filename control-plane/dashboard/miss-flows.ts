@@ -21,8 +21,8 @@ export interface NetworkHealth {
 }
 
 /**
- * Groups a path's live regions by the region that contacts the origin for them. A flow is `direct` if that region has
- * lost all its shields.
+ * Works out how misses currently reach an origin: groups the live regions by the shield they use. A region without a
+ * reachable shield goes `direct`.
  */
 export function flowsOf({ regions }: MissPath, { healths, cutLinks }: NetworkHealth): readonly MissFlow[] {
   const viaOf = ({ region, shields }: MissPath["regions"][number]): string => {
@@ -39,11 +39,11 @@ export function flowsOf({ regions }: MissPath, { healths, cutLinks }: NetworkHea
   });
 }
 
-/** The name of a path of misses: its origin, and the regions that a residency rule limits it to. */
+/** A label for the way misses take to an origin: the origin's name, plus any regions required by residency. */
 export const pathName = ({ origin, isRestricted, regions }: MissPath): string =>
   isRestricted ? `${origin} (only in ${regions.map(({ region }) => region).join(", ")})` : origin;
 
-/** A flow as a sentence. `originName` may add a remark to a name. */
+/** Describes how misses travel: `weur → shield enam → origin shop`. `originName` formats an origin's name. */
 export function flowText(flow: MissFlow, originName: (name: string) => string): string {
   const others = flow.from.filter((region) => region !== flow.via).join(", ");
   if (flow.kind === "unknown") return `The path from ${others} is unknown: the shield ${flow.via} is unreachable.`;

@@ -169,7 +169,7 @@ export interface FormRefill {
 /** How many errors of an incomplete refill the form shows. */
 const SHOWN_ERRORS = 5;
 
-/** A refill in words, and the first reasons why it is incomplete. */
+/** A refill's status as text, and its first few errors, if any. */
 export function refillText({ id, result }: FormRefill): { readonly text: string; readonly errors: readonly string[] } {
   if (result === undefined) return { text: `Refilling after ${id}.`, errors: [] };
   const errors = refillErrors(result);

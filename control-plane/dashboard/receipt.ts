@@ -13,8 +13,8 @@ export interface OpenReceipt {
 }
 
 /**
- * Updates the open receipt from `listed`, an entry in the list of purges, if both are the same purge. The list shortens
- * a large purge's scopes and signs the shortened receipt, so the open one then keeps its own scopes and signature.
+ * Updates the dialog's receipt, `open`, from the same purge's entry in the list of purges. If that entry omits scopes,
+ * `open` keeps its own scopes and signature.
  */
 export function withProgress(open: OpenReceipt, listed: Purge): OpenReceipt {
   const { purge } = open;
@@ -65,7 +65,7 @@ export interface TimelineRow {
   readonly notes: readonly string[];
 }
 
-/** The regions in the order in which they applied the purge, and the length of the axis. */
+/** A purge's time line: one row per region, fastest first, and the time span to draw. */
 export function timelineOf(
   purge: Purge,
   lostRegions: readonly LostRegion[],

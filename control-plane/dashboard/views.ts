@@ -23,7 +23,7 @@ export interface Address {
   readonly url?: string | undefined;
   /** The visitor's place for which `url` is explained: a country, an IP address or `latitude,longitude`. */
   readonly from?: string | undefined;
-  /** The id of a purge. An address has a URL or a receipt, never both. */
+  /** The id of the purge whose receipt is shown. Never set together with `url`. */
   readonly receipt?: string | undefined;
 }
 
@@ -36,7 +36,7 @@ export function addressOf(fragment: string): Address {
   return { view, url: url || undefined, from: from || undefined };
 }
 
-/** The URL fragment that opens an address. */
+/** The URL fragment for a dashboard view, such as `#site?url=…`. */
 export const linkTo = ({ view, url, from }: Address): string =>
   url ? `#${view}?${new URLSearchParams({ url, ...(from && { from }) })}` : `#${view}`;
 

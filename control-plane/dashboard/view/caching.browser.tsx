@@ -126,9 +126,8 @@ function remedyOf({ cause, advice = "Nothing." }: MissCause, lists: TopLists): s
 const isAside = ({ cause, excluded }: MissCause): boolean => excluded ?? cause === MEASURED;
 
 /**
- * Sums the misses by cause, most frequent first. Meridian's own test requests and those excluded from hit ratios come
- * last. The sums are over all routes, since each request has exactly one. A token that is limited to some hosts sees no
- * routes, so the URLs with the most misses are used instead.
+ * Sums the misses of all routes by cause, most frequent first. Meridian's test requests and those excluded from hit
+ * ratios come last. A token limited to some hosts sees no routes, so the most missed URLs are summed instead.
  */
 function causesOf({ routes, missed }: TopLists): readonly MissCause[] {
   const all = (routes.length > 0 ? routes : missed).flatMap(({ causes }) => causes);

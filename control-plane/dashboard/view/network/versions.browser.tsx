@@ -38,7 +38,7 @@ export function versionsPanel(state: PageState): JSX.Element {
   return panel("versions", "Versions", list, "The latest changes. `npx meridian config history` has more.");
 }
 
-/** The reason shown for a change of version: the version's comment, and the hub's remark on the change. */
+/** The text that explains a switch of configuration version: the version's comment, and `change.reason` if present. */
 function whyOf(change: VersionChange, changes: readonly VersionChange[], versions: ConfigVersions["versions"]): string {
   const { region, version, reason, isTrial: isCanary } = change;
   const before = changes.slice(changes.indexOf(change) + 1).find((earlier) => earlier.region === region);

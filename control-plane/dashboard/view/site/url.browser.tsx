@@ -69,8 +69,7 @@ const countsOf = (row: UrlRow): string =>
   `Requests: ${formatCount(row.requests)}. ${row.excluded ? `Excluded: ${formatCount(row.excluded)}. ` : ""}Hits: ${formatHits(row)}. Errors: ${formatCount(failuresOf(row))}. Mean time: ${formatMillis(row.meanMillis)}.`;
 
 /**
- * Says whether the URL is cached, or why not. If `found` has no recent miss cause, the longer-lived one in `row` is
- * used.
+ * Says whether the URL is cached, or why not. Without a recent miss, the cause comes from the URL's statistics, `row`.
  */
 function verdict(found: PageExplanation, row: UrlRow | undefined, hasQueries: boolean): JSX.Element {
   const recentCause = found.recentCause ?? row?.mainCause?.cause;
