@@ -11,8 +11,8 @@ export const LATENCY_LIMITS = {
    */
   latencySamples: 10_000,
   /**
-   * How many `first` probes each place sends at most. Each round needs a pause, so this is just enough to compare two
-   * runs.
+   * The maximum number of probes per place that imitate a visit's first request. Each needs a pause beforehand, so they
+   * are few.
    */
   latencyVisits: 12,
   /** How long a probe waits for a response's head, and for the next part of its body. */

@@ -19,11 +19,11 @@ import { Prober } from "./probe.node.ts";
 import type { LatencyReport } from "./report.ts";
 import { Collector } from "./summary.ts";
 
-/** The pause before each round of `first` probes: longer than an edge's default lease. */
+/** The pause before imitating a visit's first request, so that the edge's default lease expires. */
 const VISIT_PAUSE_MILLIS = 1_100;
 /**
- * At a fixed rate, the number of connections is the rate times this many seconds. A response may then take that long
- * without delaying another request, and servers close no connection as idle.
+ * At a fixed request rate, the pool has this many seconds' worth of connections. Each connection is thus reused this
+ * often: slowly enough for a response, but before an idle timeout.
  */
 const LATENCY_CONNECTION_SECONDS = 2;
 /** The maximum number of connections at a fixed request rate. More would only test how many the server accepts. */
@@ -51,7 +51,7 @@ export interface MeasureOptions {
   readonly perSecond?: number;
   /** The clock that times the fixed rate and the pauses; the process's by default. */
   readonly clock?: LoadClock;
-  /** Called after every probe, including uncounted ones. The total grows if `first` probes follow. */
+  /** Called after every probe, including warm-up probes. `total` may grow during the run. */
   readonly onProgress: (done: number, total: number) => void;
 }
 

@@ -42,7 +42,7 @@ export function planProbes({ places, kinds, samples, random }: PlanOptions): Pro
   return probes;
 }
 
-/** Rounds of `first` probes, each with every place once in a random order. */
+/** Plans probes that imitate a visit's first request. Each round has every place once, in random order. */
 export function planVisits({ places, samples, random }: Omit<PlanOptions, "kinds">): Probe[][] {
   const counted = planProbes({ places, kinds: ["first"], samples, random }).filter(({ round }) => round > 0);
   return [...Map.groupBy(counted, ({ round }) => round).values()];

@@ -66,8 +66,8 @@ export interface PlaceReport extends ProbePlace {
   /** The region that served most of this place's probes through the CDN. */
   readonly region?: string;
   /**
-   * The results by kind of probe. `direct` is absent if the origin was not measured. `first` is absent at a fixed rate,
-   * or if no edge had a copy.
+   * The results by kind of probe. `direct` (without the CDN) is optional. `first` (a visit's first request) needs edge
+   * copies, and is skipped at a fixed rate.
    */
   readonly series: Readonly<Partial<Record<ProbeKind, Series>>>;
 }

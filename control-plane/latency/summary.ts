@@ -52,7 +52,7 @@ interface LatencyCounters {
   readonly statuses: Map<string, number>;
 }
 
-/** Collects a run's results. Results of round 0 are not counted. */
+/** Collects a run's results, ignoring the warm-up round. */
 export class Collector {
   readonly #places: readonly ProbePlace[];
   readonly #counters = new Map<string, LatencyCounters>();

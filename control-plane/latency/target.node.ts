@@ -23,8 +23,8 @@ export type MeasurementTarget =
 const FAR_APART = ["35.68,139.69", "-26.2,28.05", "39.04,-77.49"];
 
 /**
- * Requests `path` as if from three distant places and from `places`. The result is `placed` if different regions serve
- * them, or if some succeed and the first failure is a 403. So a deployment with one region usually counts as `here`.
+ * Tests whether a CDN honours `Meridian-From`, by requesting `path` as if from distant places. It does if different
+ * regions respond, or if only some places are blocked (403). A single-region deployment usually seems not to.
  */
 export async function inspectTarget(
   origin: string,

@@ -56,7 +56,7 @@ function median(values: readonly number[]): number | undefined {
   return ((sorted[lower] as number) + (sorted[upper] as number)) / 2;
 }
 
-/** What a comparison has found, in sentences. */
+/** Summarizes how two latency runs differ, in sentences. */
 export function summaryOf(changes: readonly QuantileChange[]): string[] {
   // Without any confidence interval, "No clear change" would mislead, so this asks for more samples.
   if (changes.every(({ least, most }) => least === null && most === null)) {
@@ -81,7 +81,7 @@ export function percent(ratio: number): string {
   return `${change > 0 ? "+" : ""}${change} %`;
 }
 
-/** What the `direct` probes requested. A local run reaches its origin through an internal port, which is not shown. */
+/** Names the server that was measured without the CDN: its URL, or "the origin" for a local run's internal port. */
 export function directTarget({ directUrl = "", clients }: LatencyReport): string {
   return clients === "placed" && directUrl.startsWith("http://127.0.0.1:") ? "the origin" : directUrl;
 }

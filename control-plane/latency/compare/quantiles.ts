@@ -20,9 +20,9 @@ export interface TimePair {
 }
 
 /**
- * A lower confidence bound on the median's increase between two sorted samples. It is a pair of times: one at or above
- * the median of `before`, and one at or below that of `after`. If all times became f times as long (1 for no change),
- * the pair's `after / before` exceeds f with a probability of at most `error`. Undefined if the samples are too small.
+ * A lower confidence bound on how much the median grew between two sorted samples. Returns one time from each sample.
+ * Their ratio overstates the true growth factor with a probability of at most `error`. Undefined if the samples are too
+ * small.
  */
 export function minIncrease(before: readonly number[], after: readonly number[], error: number): TimePair | undefined {
   const smaller = Math.min(before.length, after.length);
@@ -48,8 +48,8 @@ export function minIncrease(before: readonly number[], after: readonly number[],
 }
 
 /**
- * The probability that the k-th smallest of `others` times exceeds the m-th smallest of `count` times, if both samples
- * have the same distribution.
+ * The probability that sample B's k-th smallest value exceeds sample A's m-th smallest, given equal distributions. A
+ * has `count` values, and B has `others`.
  */
 function precedence(count: number, m: number, others: number, k: number): number {
   // The terms are computed as logarithms, because they would underflow for large samples.

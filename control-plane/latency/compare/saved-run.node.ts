@@ -10,7 +10,7 @@ import { MiB } from "../../../config/runtime/units.ts";
 import { readText } from "../../input/read-text.node.ts";
 import { LATENCY_LIMITS } from "../limits.ts";
 
-/** The size limit of a saved run. The largest has 64 places with three series of 10,000 times. */
+/** The size limit of a saved run: enough for 64 places, each with 30,000 measurements. */
 const SAVED_RUN_BYTES = 32 * MiB;
 
 const series = z.object({

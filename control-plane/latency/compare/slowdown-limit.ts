@@ -38,7 +38,7 @@ export function parseSlowdownLimit(text: string): SlowdownLimit | undefined {
 const concernedBy = ({ changes }: RunComparison, { kinds, percentile }: SlowdownLimit): QuantileChange[] =>
   changes.filter((change) => kinds.includes(change.kind) && percentile === change.percentile);
 
-/** The changes that certainly exceed a limit. */
+/** The slowdowns whose whole confidence interval exceeds `limit`. */
 export const exceeding = (comparison: RunComparison, limit: SlowdownLimit): QuantileChange[] =>
   concernedBy(comparison, limit).filter(({ least }) => least !== null && least.after > limit.allowed(least.before));
 
@@ -61,8 +61,7 @@ const SATURATED = 0.9;
 const BUSIER = 0.2;
 
 /**
- * Whether the measuring machine was busy enough to have caused a slowdown. A local run by itself uses about a third of
- * two cores.
+ * Whether the measuring machine could have caused a slowdown: it was saturated, or much busier than in the earlier run.
  */
 export const isMachineToBlame = (
   before: { readonly machineBusy: number },
