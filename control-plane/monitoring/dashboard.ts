@@ -271,10 +271,7 @@ const PURGES: readonly PlacelessPanel[] = [
   }),
 ];
 
-/**
- * A query for how full each region's fullest shard is. Shards may share their memory, so the fullest stands for its
- * region.
- */
+/** A query for how full each region's fullest shard is. Shards may share memory, so a sum would count it twice. */
 const fullest = (cache: "memory" | "disk") => ({
   expr: `max by (region) (${chosen(CACHE_METRICS[cache].used)} / (${chosen(CACHE_METRICS[cache].capacity)} > 0))`,
   legend: `{{region}} ${cache}`,
