@@ -6,7 +6,10 @@ import type { BeforePorts } from "./before.ts";
 import type { RateDecision } from "./rate-limit.ts";
 import type { TurnGiven } from "./turns.ts";
 
-/** Ports for one request, which count it once at each limit and room, however often its actions run. */
+/**
+ * Wraps one request's ports, so that each rate limit and waiting room counts the request once, even if its actions run
+ * again.
+ */
 export function countedOnce(ports: BeforePorts): BeforePorts {
   const taken = new Map<string, RateDecision>();
   const rates = new Map<string, Promise<boolean>>();

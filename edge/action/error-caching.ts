@@ -48,14 +48,14 @@ export const isPageForScript = (request: HeadersList, status: number, response: 
   /^(?:script|style)$/.test(request.get("sec-fetch-dest") ?? "");
 
 /**
- * Headers that a route's rules may not change on Meridian's own responses. They describe the origin's content, or are
- * only for admitted visitors.
+ * Headers that a route's rules may not change on Meridian's own redirects and errors. Rules for these headers are meant
+ * for the origin's content, or for admitted visitors.
  */
 const FOR_ORIGIN_ONLY = /^(?:content-(?:type|disposition|language)|location|set-cookie)$/i;
 
 /**
- * Filters a route's header rules for a redirect or error that Meridian itself made. No rule gives it a TTL or removes
- * its `no-store`.
+ * Filters a route's header rules for a redirect or error that Meridian itself made. Drops rules that would give the
+ * response a TTL or remove its `no-store`.
  */
 export function rulesForOwn(rules: Rules, own: HeadersList): Rules {
   const { remove = [], set = {}, add = {} } = rulesForError(rules, own);

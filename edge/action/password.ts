@@ -8,8 +8,9 @@ import type { Admitted } from "../request/admit.ts";
 import { passwordsAt } from "../route/route-password.ts";
 
 /**
- * The names of the secrets that a request's password must equal: its route's, and those of the routes in `guardedBy`. A
- * guarding route's password replaces the site-wide one, so the password of `/preview/*` also opens `/preview`.
+ * The names of the secrets that a request's password must equal: its route's, and those of the routes in `guardedBy`.
+ * For example, if the route for `/preview/*` guards `/preview`, that route's password is required there instead of the
+ * site-wide password.
  */
 export function passwordsFor(admitted: Admitted): string[] {
   const { route, guardedBy = [] } = admitted;

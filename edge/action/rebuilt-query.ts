@@ -28,7 +28,7 @@ export function folderNamedBy(prefix: string, path: string): string | undefined 
   return undefined;
 }
 
-/** The characters that mean the same in a value with and without an escape. */
+/** Matches characters that mean the same in a query parameter's value whether escaped or not, such as `/` and `%2F`. */
 const OPTIONAL = /[!$()*,/:;=?@[\]]|%(?:2[1489ACF]|3[ABDF]|40|5[BD])/g;
 /**
  * The characters left unescaped by each way of building a query: by hand; `encodeURIComponent`; `URLSearchParams`; PHP,
@@ -36,12 +36,15 @@ const OPTIONAL = /[!$()*,/:;=?@[\]]|%(?:2[1489ACF]|3[ABDF]|40|5[BD])/g;
  */
 const STYLES = ["!$()*,/:;=?@[]", "!()*", "*", ""];
 
-/** The longest query whose original spelling is guessed. Each guess costs an HMAC, even for a forged link. */
+/**
+ * The longest query for which Meridian guesses how a signed link was spelt before a query builder rewrote it. Each
+ * guess costs an HMAC, even for a forged link.
+ */
 const MAX_QUERY_CHARACTERS = 2048;
 
 /**
- * Escapes a parameter's `OPTIONAL` characters, except those in `plain`, which are unescaped. The "=" after its name
- * stays.
+ * Respells optional escapes in a query parameter, such as `/` or `%2F`. Characters in `plain` are decoded, and the
+ * others are escaped. The "=" after the name stays.
  */
 function restyled(parameter: string, plain: string): string {
   const end = parameter.indexOf("=");

@@ -40,8 +40,8 @@ export type Checked =
       readonly texts: readonly string[];
       readonly signature: string;
       /**
-       * Further texts that the signature may cover, each mapped to a guess at the URL before a query builder rewrote
-       * it. On a match, the request continues with that URL.
+       * Guesses at the signed text, in case a query builder has rewritten the link. Each maps to the URL that the
+       * request continues with if the signature matches.
        */
       readonly originals: ReadonlyMap<string, string>;
     };
@@ -49,8 +49,8 @@ export type Checked =
 const OWN: ReadonlySet<string> = new Set(Object.values(SIGNATURE_PARAMETERS));
 
 /**
- * Whether a signed request may use this method: GET, HEAD, or one of the route's `methods`. Signatures are made for
- * links.
+ * Whether a signed URL may be used with this method. Signed URLs are meant as links, so only GET, HEAD and the route's
+ * `methods` are allowed.
  */
 export const mayBeSigned = (method: string, methods: readonly string[] | undefined): boolean =>
   method === "GET" || method === "HEAD" || (methods?.includes(method) ?? false);
@@ -155,8 +155,8 @@ export function checkSignature(
 }
 
 /**
- * The spellings in which a site may have signed the folder that `prefix` names: as sent, or as the path has it. A
- * spelling counts only if the path is inside that very folder, so a signature never opens another one.
+ * The spellings in which a site may have signed the folder `prefix`. They come from `prefix` and from the path of
+ * `target`. Each must contain that path, so a signature never opens another folder.
  */
 function foldersOf(target: string, prefix: string): string[] {
   const path = target.split("?", 1)[0] ?? "";

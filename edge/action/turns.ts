@@ -8,8 +8,8 @@ import { addMillis, type EpochMillis, epochMillis, millis } from "../../config/r
  */
 const UNUSED_TURNS_MILLIS = 10_000;
 /**
- * How far into the future a waiting room assigns entry times. A flood of requests without cookies takes them all, and
- * must not close the room for days.
+ * How far into the future a waiting room assigns entry times. Each request without a cookie reserves a new time, so a
+ * flood could otherwise close the room for days.
  */
 export const LONGEST_TURN_MILLIS = 3_600_000;
 
@@ -27,8 +27,8 @@ export interface TurnGiven {
 }
 
 /**
- * Assigns a visitor's entry time (`turn`), and returns the room's `next` free one. After a quiet period, the unused
- * turns of the last `UNUSED_TURNS_MILLIS` let visitors enter at once.
+ * Assigns a visitor's entry time (`turn`) at a waiting room, and returns the following visitor's as `next`. After a
+ * quiet period, times begin `UNUSED_TURNS_MILLIS` in the past, so several visitors enter at once.
  */
 export function giveTurn(
   next: EpochMillis | undefined,

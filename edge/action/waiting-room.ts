@@ -114,8 +114,8 @@ async function ticketOf(route: string, value: string | undefined, ports: RoomPor
 }
 
 /**
- * The response headers that set the waiting room's cookie and forbid caching. They replace the origin's
- * `Cache-Control`, which may be `no-store`, so nothing weaker will do.
+ * The response headers that set the waiting room's cookie and forbid caching. They use `no-store`, because they replace
+ * the origin's `Cache-Control`, which may be that strict.
  */
 async function saidOf(
   ticket: Ticket,
@@ -153,8 +153,8 @@ export function waitingPage({ page = PAGE }: RoomRule, wait: Seconds): string {
 }
 
 /**
- * The headers that say when to retry. A browser reloads more often than that, so that the page's waiting time stays
- * accurate.
+ * The `Retry-After` and `Refresh` headers of a waiting page. The page reloads at least every `WAITING_PAGE_SECONDS`, to
+ * show the current wait.
  */
 export const retryHeaders = (wait: Seconds): HeaderLine[] => {
   const after = `${Math.min(wait, WAITING_PAGE_SECONDS)}`;
