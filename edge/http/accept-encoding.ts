@@ -43,10 +43,10 @@ export const acceptedForm: (value: string) => AcceptedForm = memoized((value) =>
 const PLATFORM_VALUES: ReadonlySet<string> = new Set(["br, gzip", "gzip, br"]);
 
 /**
- * The Accept-Encoding that a client really sent; undefined for none. The platform overwrites the `header`, and keeps
- * the `original` in `request.cf.clientAcceptEncoding` (Cloudflare, "HTTP headers"). An overwritten header without
- * `original` counts as none, because an unencoded response suits any client. A narrower `header` than the platform's is
- * kept: it is the client's, or a team's own Worker has set it in order to read the body.
+ * The Accept-Encoding that a client really sent; undefined for none. If the platform has overwritten `header` with br
+ * and gzip, returns `original`, from `request.cf.clientAcceptEncoding` (Cloudflare, "HTTP headers"). That may be
+ * absent, which is safe: an unencoded response suits any client. Any other `header` is kept, because the client or a
+ * team's own Worker has set it.
  */
 export function clientAcceptEncoding(header: string | undefined, original: string | undefined): string | undefined {
   if (header === undefined || header === original) return header;

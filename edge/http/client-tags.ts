@@ -53,8 +53,8 @@ export function tagForClient(
 }
 
 /**
- * Adds the suffix `~meridian` to a strong `ETag` if the platform may compress the body, and so weaken the tag.
- * `headers` are the response's final ones.
+ * Adds the suffix `~meridian` to a strong `ETag` in the final response `headers`, if the platform may compress the
+ * body. Compression weakens the tag. The suffix lets the edge restore the strong tag in later requests.
  */
 export function markForPlatform(headers: HeadersList, status: number, request: HeadersList): void {
   const tag = headers.get("etag");

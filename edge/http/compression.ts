@@ -123,7 +123,8 @@ export function plainMeta(headers: HeadersList): PlainMeta | undefined {
 }
 
 /**
- * Whether the origin sends the same response for every Accept-Encoding. The response may have been encoded here since.
+ * Whether the origin sends the same response for every Accept-Encoding. Compression by Meridian does not change the
+ * result.
  */
 export function isForAllEncodings(headers: HeadersList): boolean {
   const meta = plainMeta(headers);

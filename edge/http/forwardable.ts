@@ -73,10 +73,10 @@ export function countForward(method: string, headers: HeadersList): HeadersList 
 }
 
 /**
- * The headers for a call to another node, without hop-by-hop headers other than `Connection`. The platform would act on
- * a remaining `Upgrade`. Framing headers would make the node wait for content, or for trailers, which are dropped (RFC
- * 9110 section 6.5.1). Without an `upload`, `Content-Length` is removed too: the node would wait for a body, or take
- * even 0 for an upload.
+ * Filters a request's headers for a call to another node. `Connection` stays, but other hop-by-hop headers go: the
+ * platform would act on `Upgrade`, and framing headers would make the node wait for content or for dropped trailers
+ * (RFC 9110 section 6.5.1). Without an `upload`, `Content-Length` goes too, because the node would expect a body even
+ * for a length of 0.
  */
 export const forNextNode = (headers: HeadersList, upload: unknown): HeadersList =>
   headers.only(

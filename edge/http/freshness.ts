@@ -46,14 +46,14 @@ const MEDIA_TYPES = /^(?:(?:image|font|video)\/|application\/(?:(?:x-)?font-|vnd
  */
 const ERROR_HEURISTIC_MILLIS = 5_000;
 /**
- * The lifetime of a stream's playlists and segments. A restarted encoder reuses segment names, but rarely lists its
- * first segment within a second. By then, the cached one has expired.
+ * The lifetime of a video stream's playlists and segments. It is short because a restarted encoder reuses segment
+ * names. The old segments usually expire before the new playlist names them.
  */
 const STREAM_PART_FOR = seconds(1);
 
 /**
- * A freshness lifetime and its source; `silent`, with lifetime zero, if nothing specifies one. `stream`: the response is
- * a part of a stream that may be live. `page`: the route's `pageSeconds`.
+ * A freshness lifetime and its source. The source `page` is the route's `pageSeconds`, and `stream` is the short
+ * lifetime for live video. `silent` means that nothing gives a lifetime, so it is zero.
  */
 export interface Lifetime {
   readonly freshFor: Millis;
@@ -67,8 +67,8 @@ const HEURISTICALLY_CACHEABLE: ReadonlySet<number> = new Set([200, 203, 204, 300
 const HEURISTIC_SHARE = 0.1;
 
 /**
- * The lifetime of a page that Next.js marks as stale while it renders the new one. Next sends it with the whole
- * `s-maxage` and without `Age`, so every refresh would otherwise store the previous period's page.
+ * The lifetime of an outdated page that Next.js sends while it renders the new page. The outdated page has the full
+ * `s-maxage` and no `Age`, so the cache would otherwise always be one version behind.
  */
 const RENDERING_FOR = seconds(2);
 
@@ -84,8 +84,8 @@ export interface DatedResponse {
 }
 
 /**
- * The freshness lifetime of a storable response to a request for `url`; never negative. It counts from age 0, so a
- * lifetime that the route sets is extended by the response's `Age`, unless it is zero.
+ * The freshness lifetime of a storable response to a request for `url`; never negative. If the route sets a positive
+ * lifetime, the response's `Age` is added, so time in other caches does not use the lifetime up.
  */
 export function lifetimeOf(
   response: DatedResponse,
@@ -102,7 +102,7 @@ export function lifetimeOf(
 /** Whether a lifetime comes from one of the route's settings. */
 export const isFromRoute = ({ source }: Lifetime): boolean => source === "route" || source === "page";
 
-/** The lifetime from the route, the origin or a guess, before `lifetimeOf` extends it by the response's `Age`. */
+/** The lifetime that the route, the origin or a heuristic gives a response. Unlike `lifetimeOf`, it ignores `Age`. */
 function givenLifetime(response: DatedResponse, selected: Selected, policy: Policy, url: string | undefined): Lifetime {
   const { status, headers } = response;
   const explicit = explicitLifetime(response, selected);
@@ -161,7 +161,10 @@ export function predatesRequest(response: DatedResponse): boolean {
   return isFileOnDisk(response.headers) || between(modifiedAt, dateOf(response)) >= SETTLED_MILLIS;
 }
 
-/** Whether a response is an asset that existed before its request, and that nothing marks as personal or live. */
+/**
+ * Whether `assetSeconds` may apply to a response: a static file that is not brand new, marked as uncacheable, or a
+ * video playlist.
+ */
 function isSharedAsset(response: DatedResponse, selected: Selected, url: string | undefined): boolean {
   const { status, headers } = response;
   if (!isSuccess(status) || !isAsset(headers) || refusesLifetime(headers, selected)) return false;
@@ -178,15 +181,18 @@ export const hasPageLifetime = (response: DatedResponse, policy: Policy, url: st
   lifetimeOf(response, selectDirectives(response.headers, policy.targets), policy, url).source === "page";
 
 /**
- * Whether a stream's playlist or segment gets the short lifetime for live streams instead of a guess or the route's
- * default. The default is replaced only for a playlist, and only if the route's paths do not name playlists.
+ * Whether a video's playlist or segment gets the short lifetime for live streams. That lifetime replaces any heuristic
+ * one. For a playlist, it also replaces the route's default, unless the route is meant for playlists (`*.m3u8`).
  */
 function mayBeLive(part: StreamPart | undefined, { source }: Lifetime, policy: Policy): boolean {
   if (source === "route") return part === "playlist" && !policy.namesPlaylists;
   return source === "heuristic" && part !== undefined;
 }
 
-/** The route's default or the guess, for a response without a lifetime whose status allows one. */
+/**
+ * The lifetime of a cacheable response if the origin gives none: the route's default, or else a guess from
+ * `Last-Modified`.
+ */
 function assumedLifetime(response: DatedResponse, policy: Policy): Lifetime {
   const { status, headers } = response;
   // The route's default is meant for content, not for errors; `byStatus` covers those. It precedes the heuristic, as in
@@ -219,9 +225,9 @@ export function isStaticFile(headers: HeadersList): boolean {
 }
 
 /**
- * Whether a response is a static file other than a page or data, judged by its validators. A media type is no evidence:
- * a captcha is an image too. Nor is an `ETag` alone, which Django adds to rendered responses. `public` may replace
- * `Last-Modified`, which Netlify's files lack.
+ * Whether a response is a static file other than a page or data. The evidence is a file server's validators, or an
+ * `ETag` plus either `Last-Modified` or `public` (as on Netlify). A media type is not enough, because a captcha is an
+ * image too. Nor is an `ETag` alone, which Django adds to rendered responses.
  */
 export function isAsset(headers: HeadersList): boolean {
   if (RENDERED_TYPES.test(headers.get("content-type") ?? "")) return false;
@@ -257,9 +263,9 @@ export function isFreshWithoutRoute(response: DatedResponse, policy: Policy, url
 }
 
 /**
- * Whether a cacheable response may belong to a secret or single-use link, such as an email's confirmation link. That
- * holds if only the route makes it fresh, and it is no static file (or is any HTML under `pageSeconds`). Only further
- * visitors show that its URL is public.
+ * Whether a cacheable response may belong to a secret or single-use link, such as an email's confirmation link. True
+ * for a rendered response that is fresh only because of the route's settings. Under `pageSeconds`, all HTML counts as
+ * rendered.
  */
 export function mayBeLink(response: DatedResponse, policy: Policy, url: string): boolean {
   const isAnyPage = policy.pageSeconds !== undefined && isHtml(response.headers.get("content-type"));

@@ -98,7 +98,7 @@ export function rangeSpecs(rangeHeader: string): readonly RangeSpec[] | undefine
 export const isSatisfiable = (rangeHeader: string, length: number): boolean =>
   selectRange(rangeHeader, undefined, { status: 200, headers: new HeadersList() }, length).kind !== "unsatisfiable";
 
-/** The bytes that a member selects from `length` bytes; undefined if none. */
+/** The bytes that one range of a `Range` header selects from a body of `length` bytes; undefined if none. */
 function resolve(spec: RangeSpec, length: number): ByteRange | undefined {
   const first = spec.kind === "suffix" ? Math.max(0, length - spec.wanted) : spec.first;
   const last = spec.kind === "suffix" ? length - 1 : Math.min(spec.last, length - 1);

@@ -35,8 +35,8 @@ export interface Freshness {
   /** Always revalidated before it is served: `no-cache`. */
   readonly alwaysRevalidate: boolean;
   /**
-   * Set if `If-Modified-Since` never gets a 304: the response is a rendered page whose lifetime the route sets. Its
-   * origin did not expect a cache, so the browser's copy may date from before the user logged out.
+   * Set if `If-Modified-Since` never gets a 304, as for a rendered page with a lifetime from the route. The browser may
+   * hold a personal version from before a logout, and a 304 would keep that version on screen.
    */
   readonly ignoresDates?: true;
 }
@@ -142,9 +142,8 @@ export function policyOf(route: Route, maxRetentionSeconds: number): Policy {
 const policies = new WeakMap<Route, Policy>();
 
 /**
- * When a response had age 0: its time of receipt minus its `Age` and the time that it took (RFC 9111 section 4.2.3).
- * `ageAt` computes its age from that at any later instant. Never after `responseAt`. `Date` does not count, as that
- * section allows: nothing from an origin with a slow clock would ever be fresh.
+ * When a response had age 0: `responseAt` minus its `Age` and the duration of the fetch (RFC 9111 section 4.2.3).
+ * `Date` is ignored, as that section allows. Otherwise nothing from an origin with a slow clock would be fresh.
  */
 export function bornAt(response: {
   headers: HeadersList;

@@ -5,14 +5,14 @@
 
 import type { HeadersList } from "./headers-list.ts";
 
-/** The kinds of files in a stream. Manifests of DASH and Smooth Streaming count as `playlist`. */
+/** The kinds of files in a video stream, such as HLS or DASH. A `playlist` lists the segments. */
 export type StreamPart = "playlist" | "segment";
 
 const PLAYLIST_TYPES =
   /^(?:(?:application|audio)\/(?:x-|vnd\.apple\.)?mpegurl|application\/(?:dash|vnd\.ms-sstr)\+xml)$/;
 /**
- * Endings of playlists' paths. ffmpeg's `init.mp4` for HLS counts too: each broadcast rewrites it, and a route for
- * `*.mp4` matches it.
+ * Endings of playlists' paths. ffmpeg's `init.mp4` needs the same short lifetime, because each broadcast rewrites it.
+ * As a playlist, it escapes the default of a route for `*.mp4`.
  */
 const PLAYLIST_ENDINGS = /(?:\.(?:m3u8?|mpd|ismc|isml?\/manifest(?:\([^/]*\))?)|\/init(?:_\d+)?\.mp4)$/i;
 const SEGMENT_TYPES = /^(?:video|audio)\/(?:mp2t|iso\.segment)$/;

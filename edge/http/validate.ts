@@ -30,7 +30,7 @@ const OF_THE_BYTES: ReadonlySet<string> = new Set([
   "digest",
 ]);
 
-/** Whether the header `name` of a response holds only for that response's body. */
+/** Whether the header `name` is tied to the exact bytes of the body, as `Content-Length` is. */
 const isOfBytes = (headers: HeadersList, name: string): boolean =>
   OF_THE_BYTES.has(name) || isNoncePolicy(headers, name);
 

@@ -84,8 +84,8 @@ export const candidateNames = memoizedFor((route: Route): readonly string[] => {
 });
 
 /**
- * The headers that always select a route's variants: its `variantHeaders`, and those for GraphQL. `Vary` need not name
- * them, because every response was made with them.
+ * The request headers that select a route's variants even if `Vary` omits them, because every fill sends them. They are
+ * `variantHeaders`, plus `GRAPHQL_HEADERS` on a GraphQL route.
  */
 export const ownNames = memoizedFor((route: Route): readonly string[] => {
   const listed = route.variantHeaders.map((name) => name.toLowerCase());
