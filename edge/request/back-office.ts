@@ -20,8 +20,8 @@ import {
 } from "./edits.ts";
 
 /**
- * The editors' routes (`isBackOffice`) whose hosts and paths match a normalized URL, even if another route takes its
- * requests.
+ * The routes for a site's admin area, such as `/wp-admin/*`, that match a normalized URL's host and path. The order of
+ * routes is ignored.
  */
 export function backOfficesAt(routes: readonly Route[], url: string): Route[] {
   const { host, path } = partsOfUrl(url);
@@ -31,8 +31,8 @@ export function backOfficesAt(routes: readonly Route[], url: string): Route[] {
 }
 
 /**
- * The editors' routes (`isBackOffice`) that match a page and everything below it. A route for a single path, or one
- * with `methods`, does not count: it only says where writes go, and customers may use its pages.
+ * The routes for a site's admin area, such as `/wp-admin/*`, that match `page` and everything below it. Routes for a
+ * single path or with `methods` are left out, because customers may use those pages too.
  */
 function backOfficesOfPage(routes: readonly Route[], page: string): Route[] {
   const below = backOfficesAt(routes, page.replace(/\?.*|$/, "/*"));
@@ -40,8 +40,8 @@ function backOfficesOfPage(routes: readonly Route[], page: string): Route[] {
 }
 
 /**
- * Whether writes to `url` are exempt from site-wide purges, because the owner has put `route` before the editors' route
- * that also matches. WordPress's heartbeat is an example.
+ * Whether a write to `url` is exempt from purging the site's pages. It is exempt if `route` comes before a matching
+ * admin route, such as `/wp-admin/*`. WordPress's heartbeat needs this.
  */
 export function isExempted(routes: readonly Route[], route: Route, url: string): boolean {
   if (route.invalidation === "site" || route.match.paths === undefined) return false;
@@ -49,7 +49,10 @@ export function isExempted(routes: readonly Route[], route: Route, url: string):
   return backOfficesAt(routes, url).some((one) => routes.indexOf(one) > position);
 }
 
-/** The route on whose behalf a request purges the site's pages; undefined if the request is no edit. */
+/**
+ * The route with `invalidation: "site"` that makes this request purge the site's pages; undefined if the request is not
+ * an editor's change.
+ */
 export function purgingRouteOf(completed: CompletedRequest, { config, place }: Admitted): Route | undefined {
   const { url, route, request } = completed;
   if (route.invalidation === "site" && isEdit(completed)) return route;

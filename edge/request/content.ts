@@ -27,7 +27,8 @@ export const onlyReads = (
 ) => method === "QUERY" || safePost === "always" || isGraphqlQuery(headers, content);
 
 /**
- * The headers of a request that is cached by its body: without ranges, a JWT outside the key, or a POST's conditions.
+ * Prepares the headers of a request that is cached by its body. Removes ranges, a POST's conditions, and a JWT that is
+ * not in the key.
  */
 export function headersWithContent(method: string, route: Route, sent: HeadersList): HeadersList {
   const headers = HeadersList.from(withoutUnkeyedToken(route, sent));

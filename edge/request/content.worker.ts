@@ -9,9 +9,8 @@ import { type Millis, millis } from "../../config/runtime/units.ts";
 import { readUploadAhead } from "../../origin/upload.worker.ts";
 
 /**
- * How long the edge waits for the first byte or the end of an upload of unknown length, to learn whether it is empty.
- * An empty upload ends with its headers, and a client that waits for a response before it sends must not be delayed for
- * long.
+ * How long the edge waits to learn whether an upload of unknown length is empty. An empty upload ends at once. The wait
+ * is short because some clients send nothing until they get a response.
  */
 const FIRST_BYTE_OF_UPLOAD_MILLIS = 100;
 
@@ -36,8 +35,8 @@ export type ReadContent =
   | { readonly kind: "content-too-large" | "content-too-slow" | "contents-full"; readonly body: ReadableStream };
 
 /**
- * Reads the request's content if it has at most `max` bytes and arrives within `timeout`. It holds no more than that
- * and one chunk.
+ * Reads a request's whole body, if it has at most `max` bytes and arrives within `timeout`. Buffers at most `max` bytes
+ * plus one chunk.
  */
 export async function wholeContentOf({ body, headers }: Request, max: number, timeout: Millis): Promise<ReadContent> {
   const length = headers.get("content-length");
@@ -49,8 +48,8 @@ export async function wholeContentOf({ body, headers }: Request, max: number, ti
 }
 
 /**
- * How long the edge waits to learn whether a GET has a body, which could not be forwarded. It is the request's whole
- * time budget.
+ * How long the edge waits to learn whether a GET has a body: the request's whole time budget. A GET with a body is
+ * refused.
  */
 export const GET_TIMEOUT: Millis = millis(LIMITS.requestBudgetMillis);
 /** How long an upload may take to its first byte before it is forwarded anyway. */

@@ -48,19 +48,21 @@ export const namesLogin = actionTest("(?:wp-)?(?:log|sign)[-_]?(?:in|out)");
 const namesOtherAction = actionTest("sign[-_]?up|register|sessions?|token|search|preview");
 const CART = /\/(?:carts?|baskets?|checkouts?)(?:[/.]|$)/;
 
-/** Whether a URL is named like a login, a cart, a search or a heartbeat. */
+/** Whether a URL's name suggests that writes to it change no page, such as `/login`, `/cart`, `/search` or `/ping`. */
 export const namesNoEdit = (url: string): boolean =>
   namesHeartbeat(url) || namesLogin(url) || namesOtherAction(url) || CART.test(pathOf(url));
 
 /**
- * Whether a GET or POST has a login or logout as its URL or `Referer`. A PUT or PATCH there just saves a page of that
- * name.
+ * Whether a request logs in or out, judged by its URL or `Referer`. Only GET and POST count: a PUT to `/wiki/Login`
+ * saves a page.
  */
 export const isLoggingIn = ({ method, url, request }: CompletedRequest): boolean =>
   (method === "POST" || method === "GET") &&
   [url, request.get("referer") ?? ""].some((one) => namesLogin(one.toLowerCase()));
 
-/** Whether the owner has declared the paths of this route as those where editors save. */
+/**
+ * Whether a route covers a site's admin area, such as `/wp-admin/*`: it has `invalidation: "site"` for only some paths.
+ */
 export const isBackOffice = ({ invalidation, match: { paths } }: Route): boolean =>
   invalidation === "site" && paths !== undefined && !paths.some((path) => path === "/*" || path === "*");
 

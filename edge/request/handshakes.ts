@@ -18,7 +18,10 @@ import { EDGE_LIMITS } from "../limits.ts";
  * origin may render a page for each.
  */
 export const HANDSHAKE_ATTEMPTS = 6;
-/** How many of a key's `HANDSHAKE_ATTEMPTS` one client may use, so that some remain for others. */
+/**
+ * How many WebSocket handshakes one client may try for a cache key, so that other clients get some of the
+ * `HANDSHAKE_ATTEMPTS`.
+ */
 export const CLIENT_HANDSHAKE_ATTEMPTS = 3;
 /** For this long after a WebSocket has opened, handshakes for its cache key are not limited. */
 const KNOWN_SOCKET_MILLIS = 600_000;
@@ -75,8 +78,8 @@ export function handshakeOf(key: string, url: string, headers: HeadersList, addr
 const isPage = (status: number): boolean => (status >= 200 && status < 300) || [301, 308, 404, 410].includes(status);
 
 /**
- * Whether earlier attempts keep this handshake from being sent: the limit for its cache key or client is reached, or an
- * equal handshake is among them.
+ * Whether `attempts` leave no room for this WebSocket handshake: they reach the limit for its cache key or client, or
+ * include an equal handshake.
  */
 const leaveNone = (attempts: readonly HandshakeAttempt[], { client, form }: Handshake): boolean =>
   attempts.length >= HANDSHAKE_ATTEMPTS ||

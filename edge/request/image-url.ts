@@ -26,7 +26,10 @@ const SIZING = /^(?:w|width|h|height|q|quality|f|fm|format|fit|auto|dpr|aspect_r
 export const isImage = (url: string, { images }: Route): boolean =>
   images !== undefined && IMAGE_PATH.test(partsOfUrl(url).path);
 
-/** The only format that is converted even if no width is requested. Other formats may be lossless or animated. */
+/**
+ * JPEG's media type. Only JPEGs are re-encoded when no width is requested, because other images could lose their exact
+ * pixels or animation.
+ */
 export const JPEG = "image/jpeg";
 
 /** The media type that an image's path suggests. */
@@ -35,7 +38,7 @@ export function typeByName(url: string): string {
   return ending === undefined ? JPEG : `image/${ending.toLowerCase()}`;
 }
 
-/** Whether a value of `IMAGE_HEADER` in a request has a width. */
+/** Whether a rendition's name, such as `640.webp.75`, begins with a width. */
 export const hasWidth = (rendition: string): boolean => !rendition.startsWith(".");
 
 /**

@@ -28,7 +28,7 @@ export function takeToken(
   return { token, headers: without };
 }
 
-/** The headers of a request that a cache may serve. The route's token stays only if it is in the key. */
+/** Removes the JWT (`actions.jwt`) from a cacheable request's headers, unless the JWT is in the cache key. */
 export function withoutUnkeyedToken(route: Route, headers: HeadersList): HeadersList {
   const rule = route.actions?.jwt;
   if (rule === undefined) return headers;

@@ -55,8 +55,8 @@ export function isForOtherKeys(config: Config, { context }: TierRequest): boolea
 }
 
 /**
- * Adds to a response's metadata whether this shard has the request's key rules, and removes the grants if not. Only for
- * a request that the shard has not declined.
+ * Records in a response's `meta` whether this shard and the sender build cache keys by the same rules. If not, the
+ * sender may not copy or share the response. Call it only if `isForOtherKeys` is false.
  */
 export function metaForSender(config: Config, { context }: TierRequest, meta: ResponseMeta): ResponseMeta {
   // mutant: granted-under-other-key-rules

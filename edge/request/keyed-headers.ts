@@ -16,9 +16,8 @@ import { commonRoleOf, cookiesIn, cookiesOf } from "./cookies.ts";
 import { namesFile } from "./static-files.ts";
 
 /**
- * The value of a header that selects responses, in the spelling that the key, the variants and the origin share. For
- * variants an absent Accept-Encoding equals an empty one, so both are sent as "identity": without the header an origin
- * may encode.
+ * A request header's value as used in the key, in variants and towards the origin. An absent or empty Accept-Encoding
+ * becomes "identity", because an origin may compress if the header is missing.
  */
 export function selectingValue(headers: HeadersList, name: string): string | undefined {
   const value = headers.get(name);
@@ -71,8 +70,8 @@ export function localeCookies(headers: HeadersList, route: Route, url: string): 
 }
 
 /**
- * Whether the response may be for this client alone: the request has Authorization (RFC 9111 section 3.5), or what is
- * treated in the same way: another credential that the route would forward, or a cookie outside its `key.cookies`.
+ * Whether the response may be for this client alone (RFC 9111 section 3.5). True if the request has Authorization,
+ * another forwarded credential or a cookie, and that value is not in the cache key.
  */
 export const isPersonal = (headers: HeadersList, route: Route): boolean =>
   hasOwnCredential(headers, route) || cookiesOf(headers, route).some(({ name }) => !route.key.cookies.includes(name));

@@ -68,8 +68,8 @@ export const secureUrlOf = (url: string): string =>
 const NOT_DELIVERED: readonly string[] = ["connection_refused", "dns_error"];
 
 /**
- * The status of the redirect to https when the origin's port 80 has given no response. It is permanent only if the
- * configuration is the cause. Undefined if the server may have carried out a write, which the client would repeat.
+ * The status for redirecting a visitor to https after the origin's port 80 gave no response. An outage gets a temporary
+ * redirect, and a configuration error a permanent one. Undefined if a redirect could make a write happen twice.
  */
 export function redirectStatusAfter(method: string, proxyError: string): 301 | 302 | 307 | 308 | undefined {
   const isRead = method === "GET" || method === "HEAD";

@@ -11,8 +11,8 @@ import { holdsFile, namesFile } from "./static-files.ts";
 const RENDERED_TEXT = /^text\/(?!css|javascript)/i;
 
 /**
- * A response's purge tags: the origin's, plus its hosts' tags if it is a page. Feeds, JSON, redirects and 404s count as
- * pages. `url` is absolute.
+ * A response's purge tags: the origin's and, for a page, tags for all pages of its host and parent domains. Feeds,
+ * JSON, redirects and 404s count as pages. `url` is absolute.
  */
 export function purgeTagsOf(url: string, response: Pick<StoredResponse, "status" | "headers">): string[] {
   const { headers } = response;

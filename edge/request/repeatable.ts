@@ -42,8 +42,8 @@ export function selectingIn(route: Route, response: HeadersList): string[] {
 }
 
 /**
- * Whether a refill may use a route without meeting its `match.when`. Not under `forward: "all"`, because the response
- * may depend on the header that has chosen the route.
+ * Whether a refill can fetch this route's responses. False with both `match.when` and `forward: "all"`: the origin may
+ * read the header in the condition, which a refill lacks.
  */
 export const isReachable = ({ match, forward }: Route): boolean => match.when === undefined || forward !== "all";
 
@@ -69,9 +69,8 @@ export function repeatableVariant(
 }
 
 /**
- * Whether a refill would need the visitor's cookies: they are in the cache key, or they select the route and are not
- * ignored. In the second case all the route's visitors have them, so the first after a purge goes to the origin anyway,
- * for a comparison.
+ * Whether a refill would need the visitor's cookies, because they are in the cache key or select the route. A cookie
+ * that selects the route needs a new comparison after a purge, so a refill would save no origin request.
  */
 function needsCookies(route: Route, url: string, request: HeadersList): boolean {
   if (keyCookieHeader(request, route) !== undefined || localeCookies(request, route, url).length > 0) return true;
@@ -91,8 +90,8 @@ export function headersToRepeat(variant: string): Record<string, string> {
 }
 
 /**
- * Whether a response has begun to vary by a header that every browser sends, and that the refill's recorded `variant`
- * lacks.
+ * Whether a refill's response varies by a common header, such as Accept-Language, that is missing from the requested
+ * `variant`.
  */
 export const variesMore = (variant: string, route: Route, response: HeadersList): boolean =>
   selectingIn(route, response).some((name) => Object.hasOwn(USUAL, name) && !selects(variant, name));

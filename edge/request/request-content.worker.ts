@@ -48,8 +48,8 @@ const memory = new MemoryPool(KEYED_CONTENTS_BYTES, millis(KEYED_CONTENT_HELD_MI
 export class RequestContent {
   readonly #request: Request;
   /**
-   * The body as it was read. A stream can be read only once, but the request may be handled again, unless it was
-   * forwarded as an upload.
+   * The result of reading the body. It is kept because a stream can be read only once, and a new configuration may
+   * restart the request.
    */
   #read: ReadContent | undefined;
   #memory: FixedReservation | undefined;
@@ -128,6 +128,6 @@ export async function byContent(
   };
 }
 
-/** Content that was read, as an upload; null if it is empty. */
+/** Wraps bytes in a stream for uploading; null if there are none. */
 const streamed = (bytes: Uint8Array): ReadableStream | null =>
   bytes.byteLength === 0 ? null : new Response(bytes as BufferSource).body;

@@ -14,17 +14,16 @@ import { type PathRule, pathRule, targetOf } from "./path-pattern.ts";
 const compiled = memoizedFor((route: Route): readonly PathRule[] => route.actions?.rewrite?.map(pathRule) ?? []);
 
 /**
- * Path and query for the origin, from the client's in any spelling. The first rule that matches the normal form applies.
- * The query stays unchanged. So does the text that `*` matches, if the path begins as the rule spells it.
+ * Applies the route's first matching rewrite to a client's path and query. Rules match the path's normal form. The
+ * query stays unchanged, and the part that `*` matches keeps the client's spelling where possible.
  */
 export function originPath(route: Route, pathAndQuery: string): string {
   return rewriteOf(route, pathAndQuery)?.rewritten ?? pathAndQuery;
 }
 
 /**
- * Maps `named`, a path in the origin's response (such as its `Location`), back to the client's path. It reverses the
- * rewrite that applied to `requested`, if that maps one folder to another and the result would be rewritten to `named`
- * again.
+ * Undoes a rewrite in `named`, a path in the origin's response such as its `Location`. Uses the rule that rewrote
+ * `requested`. Returns `named` unchanged unless that rule maps folders and can be reversed exactly.
  */
 export function clientPath(route: Route, requested: string, named: string): string {
   const rule = rewriteOf(route, requested)?.rule;

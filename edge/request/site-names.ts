@@ -73,10 +73,9 @@ export function nameSite(headers: HeadersList, status: number, request: NamedReq
 }
 
 /**
- * Adapts a response, stored or not, to the host name that this client used. Redirects keep the client on its alias,
- * where its cookies are. For a request from the site's own page, an `Access-Control-Allow-Origin` that names the origin
- * is rewritten to that page's host. Otherwise it stays, because pages on the origin's host may load fonts and scripts
- * through the CDN.
+ * Adapts a response's headers to the host name that this client used. Redirects use that name, because the client's
+ * cookies belong to it. `Access-Control-Allow-Origin` is rewritten only for requests from the site's own pages: pages
+ * on the origin's host may need the original value to load fonts and scripts.
  */
 export function nameForClient(
   headers: HeadersList,

@@ -32,15 +32,15 @@ export function traceOf(incoming: string | null | undefined, requestId: string, 
   return { traceId, parentId, flags: Number.parseInt(flags ?? "0", 16) & 3 };
 }
 
-/** The `traceparent` for the origin, whose parent is the span `origin`. */
+/** The `traceparent` header for the origin. It names Meridian's span `origin` as the parent. */
 export function traceparent(...request: Parameters<typeof traceOf>): string {
   const { traceId, flags } = traceOf(...request);
   return `00-${traceId}-${spanId(request[1], "origin")}-0${flags}`;
 }
 
 /**
- * A span's id, derived from the request's: 16 hexadecimal digits. All zeros would be invalid, but are as unlikely as
- * any other value.
+ * A span's id: 16 hexadecimal digits, derived from the request's id. The invalid id of all zeros is too unlikely to
+ * check for.
  */
 export const spanId = (requestId: string, name: SpanName): string =>
   [0, 1]

@@ -20,14 +20,14 @@ const SELECTS_DATA = /^(?:_routes|_data|_rsc|x-sveltekit-[a-z-]+)(?:=|$)/;
 const SELECTS_FORM = /^(?:index=?$|_action=|\/[^=/]+=?$)/;
 
 /**
- * The URL under which purges and changes find a response: without the parameters that select parts of the same data.
- * So one URL invalidates all parts.
+ * Removes parameters such as `_routes` and `_rsc`, by which frameworks request part of a page's data. One purge or
+ * change of the result then invalidates all parts.
  */
 export const wholeDataUrl = (url: string): string => withoutParameters(SELECTS_DATA, url);
 
 /**
- * The URLs that a submitted form invalidates: its page and that page's data URLs; usually three, and at most 21. None
- * if nothing shows that the unsafe request for `url` is a form. `referrer` is the URL in its `Referer`.
+ * The URLs that a submitted form invalidates: its page, and URLs such as `/news.data` that serve the page's data.
+ * Usually three, at most 21, and none if the request does not look like a form. `referrer` is the URL in its `Referer`.
  */
 export function twinsOfForm(url: string, referrer: string | undefined, request: HeadersList): string[] {
   const { origin } = new URL(url);

@@ -76,9 +76,9 @@ export function learnable(route: Route, vary: readonly string[]): string[] {
 }
 
 /**
- * The headers in `vary` that may change a response's content, and so the effect of a cookie. Comparisons are made
- * separately for each of their values. Accept-Encoding is excluded because it leaves the content the same, and
- * User-Agent because it has too many values.
+ * The headers in `vary` that may change a response's content. Whether a cookie matters is tested separately for each of
+ * their values. Accept-Encoding is excluded because it leaves the content the same, and User-Agent because it has too
+ * many values.
  */
 export function contentHeaders(route: Route, vary: readonly string[]): string[] {
   if (route.forward !== "all") return learnable(route, vary);
@@ -108,8 +108,8 @@ export function unlistedIn(route: Route, vary: readonly string[], request: Heade
 }
 
 /**
- * The headers in `vary` that a request has, but that its fill did not send. `sent` lists those sent in addition to the
- * route's own.
+ * The headers in `vary` that `request` has, but that its fill did not send. `sent` names the fill's headers beyond
+ * those that every fill sends.
  */
 export function withheldFrom(
   route: Route,
@@ -135,8 +135,8 @@ const knowsAgent = (route: Route): boolean =>
   route.key.device || isSetHere(route, "user-agent") || alwaysSentOf(route).includes("user-agent");
 
 /**
- * Whether a header is Cookie or a credential. Neither is learned from `Vary`: it makes the request personal, or is
- * already in the key.
+ * Whether a header is Cookie or a credential that makes a response personal. Naming such a header in `Vary` never adds
+ * it to fills.
  */
 const isCredential = (route: Route, name: string): boolean => name === "cookie" || isOwnCredential(route, name);
 
