@@ -17,8 +17,8 @@ import type { Change } from "../tier/wire.ts";
 const CHANGED_URLS = 1_024;
 
 /**
- * How many URLs and groups are recalled one by one while the list is incomplete, before all copies are. Each recall may
- * delay its request.
+ * How many URLs and cache groups are recalled one by one while it is unknown which have copies. After that, all copies
+ * are recalled, because each recall may delay a write.
  */
 export const NAMED_RECALLS = 16;
 
@@ -47,7 +47,7 @@ export class CopyList {
   readonly #granted = new Map<number, number>();
   /** By the hash of a URL or group, the sequence number of its latest change that the hub has not recorded yet. */
   readonly #owed = new Map<number, number>();
-  /** The URLs and groups that have changed since the list became incomplete. For these, `#granted` is complete. */
+  /** Hashes of the URLs and cache groups that have changed since `assumeCopies`. `#granted` knows all their copies. */
   readonly #named = new Set<number>();
   /** By the hash of a URL, when it last changed. */
   readonly #changedAt = new Map<number, EpochMillis>();
@@ -67,7 +67,7 @@ export class CopyList {
     this.#limits = { copiedUrls, changedUrls };
   }
 
-  /** Returns whether edges may copy an entry, and if so lists it. */
+  /** Returns whether edges may copy an entry. If so, remembers the entry, so that a later change recalls the copies. */
   grant({ target, response }: Entry, now: EpochMillis): boolean {
     if (this.isJustChanged(target.url, now)) return false;
     if (this.#granted.size >= this.#limits.copiedUrls) this.assumeCopies();
@@ -95,7 +95,9 @@ export class CopyList {
     return copied.length > 0;
   }
 
-  /** The hashes to recall when `scopes` change. `UNLISTED` means all copies. */
+  /**
+   * Of the changed URLs and cache groups in `scopes`, returns those that may have copies. `UNLISTED` means all copies.
+   */
   #copiedOf(scopes: readonly number[]): readonly number[] {
     // mutant: only-own-grants, with false
     const isUnlisted = this.#granted.has(UNLISTED);
@@ -114,7 +116,7 @@ export class CopyList {
     return { changed: this.#owed.has(UNLISTED) ? "everything" : [...this.#owed.keys()], upTo: this.#moment };
   }
 
-  /** Notes that the hub has recorded a recall, so that it is not sent again. */
+  /** Removes a recall from `owed`, once the region's hub has recorded the recall. */
   numbered(recall: Recall): void {
     dropUpTo(this.#owed, recall);
   }

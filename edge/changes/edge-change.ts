@@ -58,9 +58,8 @@ export async function invalidate<Ports extends ReportPorts>(
 }
 
 /**
- * Submits the purge that a response's headers announce, and the purge of the site's pages after an edit. Returns a
- * failure unless a hub has accepted it. Only the edge does this, whichever tier has contacted the origin. Never
- * rejects.
+ * Sends a hub the purge that a request causes: any URLs announced in the response's headers, and the site's pages after
+ * an editor's save. Returns a failure unless a hub accepts the purge. Only edges do this. Never rejects.
  */
 export async function purgeAnnounced<Ports extends ReportPorts>(
   serving: AdmittedRequest,
@@ -84,8 +83,8 @@ export async function purgeAnnounced<Ports extends ReportPorts>(
 }
 
 /**
- * Runs `purgeAnnounced` if the origin, not a cache, has redirected a request that went through a shard: following a
- * link may have edited the site. The purge runs in the background, because the response's lease may be running out.
+ * Purges the site's pages if a redirect from the origin follows an editor's action link, such as WordPress's Trash.
+ * Runs in the background, because the response's lease may be running out.
  */
 export function purgeAfterLink<Ports extends ReportPorts>(
   serving: AdmittedRequest,
@@ -97,7 +96,7 @@ export function purgeAfterLink<Ports extends ReportPorts>(
     ports.waitUntil(purgeAnnounced(serving, response, edge, ports));
 }
 
-/** The hosts whose pages an edit purges: its own, and those that its route names. */
+/** The hosts to purge after an editor's save: the request's host, and the route's `invalidationHosts`. */
 function editedHosts({ url, config }: Admitted, route: Route): string[] {
   const named = (route.invalidationHosts ?? []).flatMap((host) => sitesOfHost(config.aliases, host));
   return [...new Set([...hostsOf(url).slice(0, 1), ...named])];
@@ -125,8 +124,8 @@ function reportingEdge<Ports extends ReportPorts>(
 }
 
 /**
- * Runs `invalidate` and `purgeAnnounced` for a request that a shard has forwarded. That shard has notified only its
- * region and one shield. Returns the response, with any delay or failure in `Cache-Status`.
+ * Finishes the invalidation and purges for a write that a shard has forwarded. The shard has told only its own region
+ * and one shield. Returns the response, with any incomplete invalidation noted in `Cache-Status`.
  */
 export async function afterInvalidation<Ports extends ReportPorts>(
   serving: AdmittedRequest,

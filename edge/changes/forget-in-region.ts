@@ -23,7 +23,7 @@ export interface RegionShards {
    */
   readonly purgeState: { refresh(): Promise<unknown>; readonly syncAge: Millis };
   readonly after: After;
-  /** Notifies the shards with these indexes of a change, including this one. Never rejects. */
+  /** Sends a change to the shards with these indexes, which may include the sender. Never rejects. */
   readonly notify: (shards: readonly number[], change: ShardChange) => Promise<Notified>;
 }
 

@@ -59,8 +59,8 @@ const asWritten = canonicalUrls([]);
 export const changeTo = (url: string): Change => ({ urls: [url], site: `${new URL(url).origin}/`, groups: [] });
 
 /**
- * Whether a change invalidates a response by one of its groups. Only `Cache-Groups` makes it a member (RFC 9875 section
- * 2): other tags of the same name do not, and the disk cache relies on that. The change's URLs are not checked here.
+ * Whether a change names one of the groups in a stored response's `Cache-Groups` (RFC 9875 section 2). Ordinary cache
+ * tags do not count, and the disk cache relies on that. URLs are not checked.
  */
 export const matchesGroup = ({ site, groups }: Change, { target, response }: Entry): boolean =>
   groups.length > 0 &&
@@ -85,8 +85,8 @@ export type HandedOver = OwedResponse["state"] | "failed";
 export type ChangeExtent = Exclude<Route["invalidation"], "never" | "site">;
 
 /**
- * Whether this method's changes apply in the client's regions or everywhere; undefined if the route says that it
- * invalidates nothing.
+ * How far a write with this method invalidates: in the regions that serve its client, or everywhere. Undefined if the
+ * route turns invalidation off.
  */
 export function extentOf(method: string, { invalidation, safePost }: Route): ChangeExtent | undefined {
   if (invalidation === "never" || (method === "POST" && safePost === "always")) return undefined;
@@ -118,7 +118,8 @@ export interface ChangeReport extends Change {
    */
   readonly unshield?: true | undefined;
   /**
-   * The counter that the region returned for `unshield`. Sending it back says that the shields have applied the change.
+   * Ends an earlier `unshield`, once the shields have applied the change. The edge sets it to the `mark` in the reply
+   * to that report.
    */
   readonly reshield?: ChangeCount | undefined;
 }
@@ -127,8 +128,8 @@ export interface ChangeReport extends Change {
 export type Forget = ({ readonly kind: "report" } & ChangeReport) | ({ readonly kind: "notice" } & ShardChange);
 
 /**
- * Decodes a `/forget` message. Releases up to 0.15.0 send no `kind`, and only their reports have a route. The earliest
- * send no groups.
+ * Decodes a `/forget` message. Releases up to 0.15.0 send no `kind`, so a message with a `route` counts as a report.
+ * Missing fields get defaults.
  */
 export function forgetOf(sent: Pick<Change, "urls"> & Partial<ShardChange & ChangeReport>): Forget {
   if ("kind" in sent) return sent as Forget;
@@ -151,7 +152,9 @@ export interface ChangeReply {
   readonly drained?: readonly RegionId[] | undefined;
   /** The result of `unshield`. If `isInForce` is false, the edge must notify the shields, and then the region again. */
   readonly unshielded?: Omit<UnshieldResponse, "v"> | undefined;
-  /** In the reply to a `notice`: whether edges may have outdated copies, and for how long. */
+  /**
+   * Whether edges may have outdated copies, and how long they may still serve them. Only in replies to another shard.
+   */
   readonly edges?: EdgesBefore;
 }
 
@@ -175,7 +178,10 @@ export class Changes {
     this.#routes = routes;
   }
 
-  /** Applies an edge's report of a change, including `unshield` and `reshield`. Never rejects. */
+  /**
+   * Applies a change that an edge has reported. The report may also start or end a bypass of the shields for the
+   * changed URLs. Never rejects.
+   */
   async take({ unshield, reshield, ...report }: Omit<ChangeReport, "v">): Promise<Omit<ChangeReply, "v">> {
     const { unshielding } = this.#ports;
     // `reshield` ends here, unless the hub has lost its list of unshielded URLs. A shard may then have refetched the
@@ -216,8 +222,8 @@ export class Changes {
   }
 
   /**
-   * Sends a change to the hub. Only one message per route and `kind` is in progress, and later changes share the next,
-   * so clients cannot overload the hub.
+   * Sends a change to the hub. While a message for the same route and `kind` is in progress, changes are batched, so
+   * clients cannot overload the hub.
    */
   #handOver(changed: readonly Scope[], kind: Omit<OwedChange, "v" | "scopes">): Promise<HandedOver> {
     const key = JSON.stringify([kind.by, kind.extent, kind.missed, kind.isAnnounced]);
@@ -244,9 +250,8 @@ export class Changes {
 }
 
 /**
- * The change as a purge. A group becomes a tag, which purges other sites' responses with that tag as well: an unneeded
- * purge costs a refetch. A scope for groups of one site would be unknown to nodes of the previous version, which run
- * side by side with this one during a deploy, so they would purge too little.
+ * Converts a change into a purge's scopes. A `Cache-Groups` name becomes a tag, which may needlessly purge other sites
+ * too. A narrower kind of scope would be unsafe, because older nodes would ignore it during a deploy.
  */
 const scopesOf = ({ urls, groups }: Change, prefixes: readonly string[] = []): Scope[] => [
   ...prefixes.map((prefix) => ({ kind: "prefix", prefix }) as const),
@@ -255,8 +260,8 @@ const scopesOf = ({ urls, groups }: Change, prefixes: readonly string[] = []): S
 ];
 
 /**
- * Hides a URL with residency from other regions, which all see a purge: it is replaced by its longest prefix that the
- * configuration names.
+ * Replaces a URL on a route with `residency` by its longest prefix that the configuration names. All regions see a
+ * purge, and must not learn the URL.
  */
 function concealed(scope: Scope, routes: readonly Route[]): Scope {
   if (scope.kind !== "url" && scope.kind !== "prefix") return scope;

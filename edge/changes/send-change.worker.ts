@@ -18,7 +18,7 @@ interface ShardSender {
 }
 
 /**
- * Notifies these shards of the sender's region of a change. Any may store the URL, because it can have several keys.
+ * Sends a change to `shards` in the sender's region. A URL can have several cache keys, so any shard may store it.
  * `failed`: not all have confirmed the change.
  */
 export async function notifyShards(

@@ -38,7 +38,7 @@ export class Unshielding {
     this.#ports = ports;
   }
 
-  /** Has the hub list these canonical URLs as unshielded. Never rejects. */
+  /** Tells the hub to mark these canonical URLs as unshielded. Never rejects. */
   async begin(urls: readonly string[]): Promise<UnshieldResponse> {
     const { now, otherUrls, unshield } = this.#ports;
     const { kind, bucket } = takeFrom(this.#budget, UNSHIELD_RATE, now());
