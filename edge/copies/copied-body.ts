@@ -20,8 +20,8 @@ const NO_BYTES = new Uint8Array();
 const isShort = (byteLength: number): boolean => byteLength <= COPY_READ_BYTES;
 
 /**
- * Returns the body for the client, and passes its complete bytes to `keep`, unless its length is unknown or memory is
- * short. Undefined if a short body has failed.
+ * Returns the body for the client, and passes its bytes to `keep` for a copy. `keep` is skipped if the length is
+ * unknown or memory is low. Undefined if a small body, which is read first, breaks off.
  */
 export async function copiedBody(body: Body, holder: Holder, keep: Keep): Promise<Body | undefined> {
   if (body.kind === "bytes") keep(body.bytes);
@@ -48,7 +48,7 @@ export async function copiedBody(body: Body, holder: Holder, keep: Keep): Promis
 export const hasRoomFor = (bytes: Uint8Array, now: Holder["now"]): boolean =>
   isShort(bytes.byteLength) || bodyMemory.hasRoom(bytes, now());
 
-/** Reserves memory for a long copy while the edge waits for its shard to confirm it. */
+/** Reserves memory for a copy's large body while the edge revalidates the copy with a shard. */
 export const whileConfirming = (bytes: Uint8Array, holder: Holder): Reservation<unknown> | undefined =>
   isShort(bytes.byteLength) ? undefined : bodyMemory.reserveFor(bytes, undefined, holder);
 

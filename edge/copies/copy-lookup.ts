@@ -16,7 +16,7 @@ export interface LookupPorts extends CopyPorts {
   readonly mustConfirm: boolean;
 }
 
-/** What one request to a shard says about the edge's lease and copy, and the handler for the reply. */
+/** The edge cache's part in one call to a shard: what to send about its lease and copy, and how to handle the reply. */
 export interface CopyExchange {
   readonly context: Pick<RequestContext, "lease" | "has">;
   /** Processes the shard's reply (`EdgeCache.take`). */
@@ -37,13 +37,16 @@ export class CopyLookup {
     this.#now = now;
   }
 
-  /** The response from a copy in memory, unless the edge should first look for a lease in the store. */
+  /**
+   * Serves the request from a copy in memory. Undefined if no copy is usable, or the lease must first be refreshed from
+   * the data centre's store.
+   */
   inMemory(): Content | undefined {
     const found = this.#keep(this.#cache.inMemory(this.#request, this.#ports));
     return found && this.#leaseStore() === undefined ? this.#serveFrom(found) : undefined;
   }
 
-  /** The response from a copy, after reading a missing copy or a long lease from the data centre's store. */
+  /** Serves the request from a copy, using the data centre's store for what memory lacks: the copy or a long lease. */
   async inStore(): Promise<Content | undefined> {
     const [cache, request] = [this.#cache, this.#request];
     const stored = this.#held === undefined ? this.#keep(await cache.inStore(request, this.#ports)) : undefined;
@@ -64,8 +67,8 @@ export class CopyLookup {
   }
 
   /**
-   * Prepares a request to `region`; call it right before sending. `isRepeated`: the previous response outlived its
-   * lease. Its body may be a copy by now, which the shard then only has to confirm.
+   * Prepares a request to `region`; call it right before sending. `isRepeated`: this is a retry after a response
+   * arrived too late for its lease. If that response was copied, the shard need only confirm the copy.
    */
   exchangeWith(region: RegionId, isRepeated: boolean): CopyExchange {
     const request = { ...this.#request, region };
@@ -77,14 +80,17 @@ export class CopyLookup {
     };
   }
 
-  /** Remembers a found copy for confirmation by its shard; undefined if memory for its body is short. */
+  /**
+   * Remembers `found` for revalidation with a shard, and returns it. Undefined if there is too little memory to send
+   * the body.
+   */
   #keep(found: FoundCopy | undefined): FoundCopy | undefined {
     const usable = found && hasRoomFor(found.copy.body, this.#now) ? found : undefined;
     this.#held = usable?.copy;
     return usable;
   }
 
-  /** The data centre's store, if it may have a better lease than this isolate. */
+  /** The data centre's store, if the edge should check it for a newer lease from another isolate. */
   #leaseStore(): DataCentreStore | undefined {
     const { serving, region } = this.#request;
     const isWanted = !this.#ports.mustConfirm && this.#cache.leases.of(region).wantsShared(serving.admitted.route);

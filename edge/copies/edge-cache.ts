@@ -33,8 +33,8 @@ import { deleteStoredCopy, readStoredCopy, segmentsName, writeStoredCopy } from 
 /** How long the data centre's store is skipped for a URL whose response could not be copied. */
 const UNSTORED_MILLIS = 10_000;
 /**
- * How long the data centre's store is skipped for a URL that this isolate has changed: until all older leases have
- * expired.
+ * How long an isolate skips the data centre's store for a URL after forwarding a write to it. By then, all leases from
+ * before the write have expired.
  */
 export const CHANGED_UNSTORED_MILLIS = 300_000;
 /** The limit on the number of URLs in `#unstored`, and in `#changedAt`. */
@@ -55,8 +55,7 @@ export class EdgeCache {
   readonly #now: () => EpochMillis;
   readonly #copies: EntryStore<Copy>;
   /**
-   * By the hash of a URL, until when the URL is not looked up in the store, which probably has nothing, or something
-   * outdated.
+   * URLs to skip in the data centre's store, which probably has no current copy. Maps each URL's hash to an end time.
    */
   readonly #unstored = new Map<number, number>();
   /** By the hash of a URL, when a request through this isolate last changed it. */
@@ -81,7 +80,7 @@ export class EdgeCache {
     this.#now = now;
   }
 
-  /** The approximate memory of the copies and the remembered URLs. */
+  /** The approximate memory of the copies and of the maps of URL hashes. */
   get bytes(): number {
     return this.#copies.held.bytes + 64 * (this.#unstored.size + this.#changedAt.size);
   }
@@ -138,8 +137,8 @@ export class EdgeCache {
   }
 
   /**
-   * Processes a shard's reply: accepts its lease, and copies its response if allowed. If the reply confirms the copy
-   * `held`, returns that copy's content. Undefined if the body failed.
+   * Processes a shard's reply, and returns what to serve. Stores the lease and, if allowed, a copy. If the shard only
+   * confirms the copy `held`, the content comes from `held`. Undefined if the body breaks off.
    */
   async take(
     reply: Reply,
@@ -190,8 +189,8 @@ export class EdgeCache {
   }
 
   /**
-   * A copy's status, headers and body, with the request's conditions and range applied. If that needs bytes of a large
-   * object, it is the whole manifest with `segmentsName`, as from a shard.
+   * Builds a response from a copy, applying the request's conditions and range. If a large object's bytes are needed,
+   * returns its manifest instead, as a shard would.
    */
   #contentOf(copy: Copy, request: CopyRequest, { waitUntil }: CopyPorts): CopyContent {
     const { response, body, segments } = copy;
@@ -233,7 +232,7 @@ export class EdgeCache {
     if (this.#remember(copy, request, requestedAt) && shouldShare) this.#share(copy, request, ports);
   }
 
-  /** Stores a copy that was requested at `requestedAt` in memory. False if it may be from before a change. */
+  /** Stores a copy in memory. Returns false and stores nothing if the URL has changed since `requestedAt`. */
   #remember(copy: Copy, request: CopyRequest, requestedAt: EpochMillis): boolean {
     const { region, key, url } = request;
     const changedAt = this.#changedAt.get(hash32(url)) ?? 0;

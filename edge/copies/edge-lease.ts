@@ -36,8 +36,8 @@ export interface SharedLease extends Pick<LeaseState, "purges" | "changes"> {
 }
 
 /**
- * A long lease. For another isolate's lease, `from` is earlier than `requestedAt`, because that isolate's clock may be
- * ahead.
+ * A long lease, with the time of its request. Another isolate's lease is shifted earlier, so that clock skew cannot
+ * extend it.
  */
 interface LongLease extends Lease {
   readonly requestedAt: EpochMillis;
@@ -82,8 +82,8 @@ export class EdgeLease {
   }
 
   /**
-   * Whether a route with long leases should read the lease in the data centre's store: always without a valid lease,
-   * and once a second with an old one.
+   * Whether to read a long lease from the data centre's store. For routes with long leases, true if no lease is valid.
+   * If the lease is just due for renewal, true once a second.
    */
   wantsShared(route: Leasing): boolean {
     if (longLeaseOf(route) === undefined) return false;
@@ -140,7 +140,7 @@ export class EdgeLease {
     this.#endedAt = this.#now();
   }
 
-  /** Whether no purge or change that is known here may have invalidated a copy. */
+  /** Whether a copy is unaffected by all purges and changes that this isolate knows. */
   isAlive(copy: Copy): boolean {
     if (this.#state === undefined) return false;
     const { purges, changes, version } = this.#state;
@@ -162,7 +162,10 @@ export class EdgeLease {
     return lease !== undefined && timeLeft(lease, this.#now()) > 0;
   }
 
-  /** Adopts the purges and changes that a lease requires. False if some are neither known nor included. */
+  /**
+   * Adopts the purges and changes that a lease requires. Returns false if the edge lacks some and `given` does not
+   * supply them.
+   */
   #learn(given: Pick<LeaseGrant, "requires" | "purges" | "changes">): boolean {
     const before = this.#state;
     const { vector, changes: count } = given.requires;

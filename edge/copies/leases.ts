@@ -19,8 +19,8 @@ import type { CopyPorts } from "./copy.ts";
 import { EdgeLease, RECENT_LEASE_MILLIS, type SharedLease } from "./edge-lease.ts";
 
 /**
- * The number of host and region pairs whose last lease write to the data centre's store is remembered. A forgotten pair
- * costs one more write.
+ * The size limit of the map that throttles writes of leases, with one entry per host and region. An evicted entry costs
+ * one more write.
  */
 const WRITTEN_LEASES = 256;
 
@@ -78,7 +78,10 @@ export class Leases {
     if (shared) lease.takeShared(shared);
   }
 
-  /** Removes the data centre's lease. It overwrites the record, because the platform limits the rate of deletions. */
+  /**
+   * Removes a lease from the data centre's store by overwriting it with null. The platform limits the rate of real
+   * deletions.
+   */
   async withdraw(leaseKey: LeaseKey, store: DataCentreStore): Promise<void> {
     this.#wrote(leaseKey, { at: this.#now() });
     await store.put(nameOf(leaseKey), recordOf(null), WITHDRAWN_MILLIS);
