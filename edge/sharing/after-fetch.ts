@@ -31,7 +31,7 @@ export const WIDENED_RANGE = "widened-range";
 /** The request that got an error which others may share. */
 export interface ErrorMadeFor extends MadeFor {
   /**
-   * The address of the client that got the error, if the origin saw it (`forward: "all"`) and may have refused only
+   * The client's address, if it was forwarded to the origin (`forward: "all"`). The origin may then have refused only
    * this client.
    */
   readonly sender?: string | undefined;
@@ -42,12 +42,15 @@ export interface Unstored {
   readonly response: Head;
   /** Why it is not stored, as a detail of `Cache-Status`. */
   readonly reason: string;
-  /** Whether it is an error that other waiting requests may get. Then `madeFor` is present. */
+  /** Whether the response is an error that other waiting requests may get. Then `madeFor` is present. */
   readonly shared: boolean;
   readonly madeFor?: ErrorMadeFor;
   /** The request headers that the response varies by, if they are the only reason that it belongs to one client. */
   readonly vary?: readonly string[] | undefined;
-  /** The error may be transient: the previous fill succeeded, or a shield has declined a background fill. */
+  /**
+   * Whether an error may be transient, so that waiting requests should retry. True if the previous fill succeeded, or a
+   * shield merely declined a background fill.
+   */
   readonly isFirstError?: boolean;
 }
 
@@ -60,7 +63,7 @@ export interface Waiter extends Visit {
   readonly isWhole: boolean;
   /** What the response shows about sharing its URL with this visitor. */
   readonly shareability: Shareability["kind"];
-  /** The client address for which an earlier fill failed, if this request retried instead of taking that error. */
+  /** Set if this request is retrying after a shared fill failed: the address of that fill's client. */
   readonly failedFor: string | undefined;
   /**
    * The request is a shard's fill at a shield, and that shard will discard a response that differs from what its
@@ -73,7 +76,9 @@ export type AfterFetch =
   | { readonly kind: "take" | "take-header" }
   /** The response was for another client or variant. `learned`: the headers that select variants. */
   | { readonly kind: "retry"; readonly learned?: readonly string[] }
-  /** The request needs a fetch of this kind, unless a new lookup finds a response. */
+  /**
+   * The waiting request cannot use the response. It looks in the cache again, and on a miss fetches as `flightKind`.
+   */
   | { readonly kind: "retry-as"; readonly flightKind: FlightKind; readonly failedFor?: string | undefined }
   /** The fill has changed what is known of the URL, so `decide` is called again. */
   | { readonly kind: "decide-again" }
@@ -116,8 +121,8 @@ export function decideUnstored(known: Known, waiter: Waiter, fetched: Unstored, 
 }
 
 /**
- * Whether a fill's response shows that `sameForAll` is wrong for this visitor. A private response is acceptable for a
- * guest, but the new session in it would log out a logged-in visitor.
+ * Whether a fill's response disproves, for this visitor, the route's claim that all visitors get the same content
+ * (`sameForAll`). A guest may take a private response, but its `Set-Cookie` could log out a logged-in visitor.
  */
 function contradictsWord({ visitor, policy }: Waiter, { response, shared, reason }: Unstored): boolean {
   if (!visitor.isVouchedFor || shared) return false;
@@ -178,8 +183,8 @@ function insteadOfResponse(
 }
 
 /**
- * How the requests that waited for a scout continue after its `error`, or after no response. Ann's broken cookie may
- * have caused a 500, so Bob must not get it. One shared fill spares a failing origin a request from each client.
+ * Chooses the next fetch for requests that waited for a failed scout. After a general error or no response, they share
+ * one fill, to spare the origin. They never get the scout's error, which its own cookies may have caused.
  */
 export const afterFailedScout = ({ policy }: Pick<Visit, "policy">, error: Head | undefined): FlightKind =>
   error === undefined || isErrorForAll(error, selectDirectives(error.headers, policy.targets))
@@ -201,8 +206,8 @@ export function isForFollowers(
 }
 
 /**
- * Why a request was forwarded whole although its response is cacheable, as a detail of `Cache-Status`. `above`: the
- * shield's `Cache-Status` members, which show whether another region's fill was rate-limited.
+ * The `Cache-Status` detail that says why a visitor's own request went to the origin for a cacheable response. `above`
+ * is the shield's `Cache-Status` members, which may give a 429 as the reason.
  */
 export function whyForwardedWhole(
   { fills, limitEndsAt }: Known,

@@ -57,7 +57,8 @@ export function evaluateFill(
 }
 
 /**
- * Whether the fill has no ETag, or another than its scout's. If a purge has erased the scout's ETag, any ETag passes.
+ * Whether ETags fail to show that a fill matches its scout: the fill has none, or the two differ. A missing scout's
+ * ETag, as after a purge, is no difference.
  */
 const mayDiffer = (fill: ResponseOutline, scout: ResponseOutline): boolean =>
   fill.etag === undefined || (scout.etag !== undefined && !equalsWeakly(fill.etag, scout.etag));
@@ -70,7 +71,10 @@ export function verdictOf({ outline, traits }: Sample, page: ResponseOutline | u
   return lacksCors || !agrees(outline, page) ? "different" : compareContent(outline, page);
 }
 
-/** Whether a visitor must wait for a refreshed page's body: their cookies stay cleared only if it is unchanged. */
+/**
+ * Whether a visitor must wait for a refreshed page's body. Only that body shows whether the page is unchanged, and so
+ * whether their cookies are still cleared.
+ */
 export function awaitsContent(known: Known, visitor: VisitorInfo, now: EpochMillis): boolean {
   const { page, comparisons } = known;
   if (page === undefined || !comparisons.isSuspended) return false;

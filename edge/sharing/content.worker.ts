@@ -35,7 +35,7 @@ const DECODERS: ReadonlyMap<string, Decoder> = new Map<string, Decoder>([
   ["deflate", unzipped],
 ]);
 
-/** Makes digesters that report the memory of their buffered, encoded bytes to `hold`. */
+/** Returns a function that starts hashing a body. Compressed bytes are buffered, and `hold` is told their size. */
 export const digesterWith =
   (hold: Hold): BeginDigest =>
   (given = "") => {
@@ -47,7 +47,7 @@ export const digesterWith =
     return decode === undefined ? hashing(encoding) : decoding(decode, hold);
   };
 
-/** A body as text; undefined if it is not in this encoding, or decodes to more than an entry. */
+/** Decompresses a body into text; undefined if that fails or the result exceeds a cache entry's size limit. */
 export function decodedText(bytes: Uint8Array, encoding = "identity"): string | undefined {
   const name = encoding.trim().toLowerCase();
   const decoder = new TextDecoder();

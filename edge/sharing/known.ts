@@ -38,13 +38,16 @@ import type { Disagreement } from "./reasons.ts";
 export type Fills =
   | { readonly kind: "unknown" }
   /**
-   * A scout was cacheable, so a fill may follow. The flags record that one fill has failed or differed; a second leads
-   * to `refused`.
+   * A scout's response was cacheable, so a fill may follow. The flags record one fill that failed or did not match the
+   * scout's response; a second leads to `refused`.
    */
   | {
       readonly kind: "scouted";
       readonly scout: ResponseOutline;
-      /** The unknown cookies that all scouts had. The origin may set one of them for every visitor who lacks it. */
+      /**
+       * The unknown cookies that all scouts had. A visitor without one of them needs a scout, because the origin may
+       * set that cookie.
+       */
       readonly cookies?: readonly string[] | undefined;
       readonly hasFailed?: boolean;
       readonly hasDiffered?: boolean;
@@ -58,9 +61,15 @@ export type Fills =
 
 export interface Known {
   readonly fills: Fills;
-  /** The last shared response. It outlasts its entry, so that a comparison needs no fill. */
+  /**
+   * The outline of the last shared response. It stays after eviction, so that visitors' responses can still be compared
+   * with it.
+   */
   readonly page?: (ResponseOutline & { readonly isPurged?: true }) | undefined;
-  /** Present while the body of `page` arrives. `agreedOn`: the earlier response for which traits were cleared. */
+  /**
+   * Set while the body of `page` is still arriving. `agreedOn` is the previous version, which the cleared traits were
+   * compared with.
+   */
   readonly arriving?: { readonly agreedOn?: ResponseOutline | undefined } | undefined;
   readonly unconfirmed?: Unconfirmed | undefined;
   readonly comparisons: Comparisons;
@@ -73,12 +82,17 @@ export interface Known {
   readonly isFillDue: boolean;
   /** The URL has had a hit since its last background fill, so it is worth another after a purge. */
   readonly hasHit: boolean;
-  /** How many cacheable responses in a row were not shared. When this reaches `retryAfter`, a fill is tried again. */
+  /**
+   * How many visitors in a row have fetched this cacheable URL from the origin for themselves. At `retryAfter`, a fill
+   * is tried again.
+   */
   readonly passed: number;
   readonly retryAfter: number;
   /** Present if the last fill got a 429: when the next may be sent. */
   readonly limitEndsAt?: EpochMillis | undefined;
-  /** Hashes of the last two addresses whose own requests got a 429, since the origin last served anybody. */
+  /**
+   * Hashes of the last two client addresses that got a 429 for a whole request. A cacheable response resets the list.
+   */
   readonly limitedClients?: readonly string[] | undefined;
   /** When the last background fill was sent. */
   readonly triedAt: EpochMillis;
@@ -87,9 +101,8 @@ export interface Known {
 /** How many background fills a new URL may have: the first, and one retry. */
 export const SPARE_FILLS = 2;
 /**
- * How many visitors go to the origin before a fill is retried for a URL that stays uncached, because its fills were
- * refused or all its visitors have uncleared cookies. Five minutes must have passed too. The next retry comes after
- * 1,000 visitors, and so on.
+ * How many visitors go to the origin before a fill is retried for a cacheable URL that stays uncached. `RETRY_MILLIS`
+ * must have passed too. Each further retry needs ten times as many visitors.
  */
 export const RETRY_VISITORS = 100;
 export const RETRY_MILLIS = 300_000;

@@ -41,11 +41,14 @@ import { CROSS_ORIGIN, isCookie } from "./traits.ts";
 import type { VisitorInfo } from "./visitor.ts";
 
 /**
- * The maximum number of visitors' responses that wait to be compared with a fill. Clearing a trait that has changed the
- * page takes this many.
+ * The maximum number of visitors' responses that wait to be compared with a fill. It equals
+ * `AGREEING_AFTER_DIFFERENCE`, so one fill can clear any cookie name.
  */
 const MAX_SAMPLES = 10;
-/** How long fills pause after a second 429 without `Retry-After`. Most rate limits count by the minute. */
+/**
+ * How long a URL's fills pause if a fill and its retry fail with a 429 without `Retry-After`. Most rate limits count by
+ * the minute.
+ */
 const LIMITED_MILLIS = 60_000;
 
 export type Observation =
@@ -56,7 +59,10 @@ export type Observation =
       readonly outline: ResponseOutline;
       readonly mayBeOneOff?: boolean;
     }
-  /** The body of a visitor's own cacheable response has ended. The sample has its digest, if one could be computed. */
+  /**
+   * A cacheable response to a visitor's whole request has ended. `sample` describes it, with the body's digest if
+   * known.
+   */
   | { readonly kind: "content"; readonly sample: Sample }
   /** A visitor's own response is private. `blamed`: the traits that may be the reason. */
   | {
@@ -95,10 +101,7 @@ export type Observation =
       readonly isLongPoll: boolean;
       readonly isArriving?: true | undefined;
     }
-  /**
-   * A fill's response may be a one-off, because the origin has not confirmed it yet. `confirmed`: a fill has shown that
-   * the URL has no one-offs (one-off.ts).
-   */
+  /** A fill's response may be a one-off: the origin has neither sent it twice nor responded with a 304. */
   | { readonly kind: "unconfirmed"; readonly fill: Unconfirmed }
   | { readonly kind: "confirmed" }
   /** A fill's response is unlike what visitors got. Without `outline`, it is private. */
@@ -166,7 +169,9 @@ type Observed<Kind extends Observation["kind"]> = Extract<Observation, { readonl
 const UNKNOWN: Fills = { kind: "unknown" };
 const refused = (scout: ResponseOutline, reason: Disagreement): Fills => ({ kind: "refused", scout, reason });
 
-/** Sets `fills`. The state `scouted` makes a background fill due, if `spareFills` allows one. */
+/**
+ * Sets the state of a URL's fills. After a successful scout, also schedules a background fill if the URL has any left.
+ */
 const withFills = (known: Known, fills: Fills): Known =>
   fills === known.fills ? known : { ...known, fills, isFillDue: fills.kind === "scouted" && known.spareFills > 0 };
 
@@ -216,16 +221,19 @@ function afterError(before: Known, { limitedClient }: Observed<"error">): Known 
   return fills.kind === "refused" && fills.reason === "fill-fails" ? withFills(known, UNKNOWN) : known;
 }
 
-/** Replaces the scout's response by a later one. A guest's is replaced only by a guest's, as a fill is like a guest. */
+/**
+ * Replaces the response that the next fill must match. A guest's response gives way only to another guest's, because it
+ * predicts a fill best.
+ */
 function withScout(fills: Fills & { readonly kind: "scouted" }, scout: ResponseOutline): Fills {
   if (fills.scout.isGuests && !scout.isGuests) return fills;
   return { ...fills, scout: fills.hasDiffered ? { ...scout, isGuests: undefined } : scout };
 }
 
 /**
- * Decides why a fill differed. Say that the first scout got a 200, and the fill a redirect. If the second scout gets a
- * 200, the origin treats fills differently, and they are refused. If it gets the redirect, the page has changed, and
- * another fill is tried.
+ * The state of a URL after a fill did not match its scout, and another scout was sent. If the new scout matches the
+ * first, the origin treats fills differently, so fills stop. If it matches the fill, the page has changed, so another
+ * fill is tried.
  */
 function afterSecondScout(
   doubt: Fills & { readonly kind: "doubted" },
@@ -265,9 +273,9 @@ function afterContent(before: Known, sample: Sample, now: EpochMillis): Known {
 }
 
 /**
- * Records that a sample differs from the shared page, which makes its traits suspect. `Origin` is an exception once one
- * site is cleared: further sites need only matching response headers. Their clearance expires with the first site's, or
- * sites could renew each other's for ever.
+ * Records that a visitor's response differs from the shared page, and suspects the visitor's traits. The `Origin` trait
+ * is excused if the headers match and another site is already cleared. It then inherits that site's expiry, so that
+ * clearances cannot renew each other for ever.
  */
 function afterDifference(known: Known, { outline, traits, sentAt }: Sample, now: EpochMillis): Known {
   const { page, comparisons } = known;
@@ -279,8 +287,8 @@ function afterDifference(known: Known, { outline, traits, sentAt }: Sample, now:
 }
 
 /**
- * Queues a visitor's response for comparison with the next fill. A full queue drops its oldest, which is then never
- * compared. So if its content differs from the newest, its traits count as having changed the page.
+ * Queues a visitor's response for comparison with the next fill. A full queue drops its oldest response. To be safe,
+ * that visitor's traits become suspect unless the oldest and newest responses have equal content.
  */
 function withSample(known: Known, sample: Sample, now: EpochMillis): Known {
   const all = [...known.samples, sample];
@@ -326,7 +334,7 @@ function afterShared(known: Known, observed: Observed<"shared">, now: EpochMilli
 }
 
 /**
- * The comparisons after a new shared response. Traits stay cleared after a refresh only if the body is unchanged. While
+ * Decides which traits stay cleared after a new shared response. They stay cleared only if the body is unchanged. While
  * the body arrives, none counts as cleared.
  */
 function agreementAfter(
@@ -377,8 +385,8 @@ function afterFailedFill(known: Known, now: EpochMillis): Known {
 }
 
 /**
- * The record after a purge. It keeps the expected status and type, so no new scout is needed. Cookies that made a
- * difference stay suspect.
+ * What is still known of a URL after a purge. The expected status and type remain, so no new scout is needed. Cookies
+ * that have changed the page are remembered too.
  */
 function afterPurge(known: Known): Known {
   const { fills, page } = known;

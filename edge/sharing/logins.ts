@@ -20,22 +20,22 @@ import type { Admitted } from "../request/admit.ts";
 import { type Cookie, cookieSetBy, cookiesOf, isNoLogin, roleOf } from "../request/cookies.ts";
 import type { RequestContext } from "../tier/wire.ts";
 
-/** How many cookie names and values an isolate remembers, as hashes, and for how long after the last evidence. */
+/** How many possible login cookies an isolate remembers, by name and by value, and how long it remembers each. */
 const MAX_NAMES = 256;
 const MAX_VALUES = 4_096;
 const LOGIN_KNOWN_MILLIS = 86_400_000;
 /** The maximum number of cookies that are examined in one request or response. */
 const MAX_COOKIES = 32;
 /**
- * Once this many addresses have sent or received a cookie value, a POST with it no longer marks it as a login. One
- * phone may have a few addresses a day.
+ * A cookie value that this many addresses have used is too common to be a login, like `consent=yes`. One phone may have
+ * a few addresses a day.
  */
 export const COMMON_VALUE_CLIENTS = 8;
 
 /**
- * How an `HttpOnly` cookie was set; each overrides those before it. `hidden`: no evidence of its purpose. `issued`: by
- * a form or a redirect, like a login. `guest`: with a cacheable page, like a visitor's id. `replaced`: a form changed
- * its value.
+ * How an `HttpOnly` cookie was set, from weakest to strongest evidence. `hidden`: purpose unknown. `issued`: after a
+ * POST or with a redirect, like a login. `guest`: with a cacheable page, like a visitor's id. `replaced`: a POST
+ * changed its value.
  */
 const COOKIE_STATUSES = ["hidden", "issued", "guest", "replaced"] as const;
 type CookieStatus = (typeof COOKIE_STATUSES)[number];

@@ -14,15 +14,17 @@ import { streamPartOf } from "../http/stream-parts.ts";
 import { selectDirectives } from "../http/targeted.ts";
 import { wholeStatus } from "./outline.ts";
 
-/** Two fills within this time count as consecutive, and should bring the same version. Edits are further apart. */
+/**
+ * Two fills within this time count as consecutive, and should bring the same content. People edit a page less often.
+ */
 const IN_A_ROW_MILLIS = 1_000;
 
-/** A URL's last fill, which the origin has not confirmed. */
+/** A URL's last fill, while its response may be a one-off: the origin has neither repeated it nor sent a 304. */
 export interface Unconfirmed {
   readonly tag: string | undefined;
   readonly requestAt: EpochMillis;
   readonly responseAt: EpochMillis;
-  /** Two fills in a row each brought a new version, and the origin has confirmed none since. */
+  /** Two consecutive fills brought different content, and no 304 or repeated response has come since. */
   readonly keepsChanging?: boolean;
 }
 
@@ -47,7 +49,7 @@ export function mayBeOneOff(
   return isStaticFile(headers) && !selected.directives.staleWhileRevalidate;
 }
 
-/** The record of a URL after an unconfirmed `fill`. */
+/** Records another fill that may be a one-off. Sets `keepsChanging` if it closely follows the `last` such fill. */
 export const afterUnconfirmed = (last: Unconfirmed | undefined, fill: Unconfirmed): Unconfirmed => ({
   ...fill,
   keepsChanging: last !== undefined && (last.keepsChanging || fill.requestAt - last.responseAt < IN_A_ROW_MILLIS),

@@ -72,7 +72,10 @@ const isRedirect = (status: number): boolean => status >= 300 && status < 400 &&
 export const agrees = (one: ResponseOutline, other: ResponseOutline): boolean =>
   one.status === other.status && !differs(one.type, other.type) && !differs(one.location, other.location);
 
-/** Compares two responses that agree. Digests come first, because origins reuse entity tags. */
+/**
+ * Compares the bodies of two responses with equal status, type and redirect target. Digests come first, because origins
+ * reuse entity tags.
+ */
 export function compareContent(one: ResponseOutline, other: ResponseOutline): ContentVerdict {
   if (one.location !== undefined) return "same";
   if (one.digest !== undefined && other.digest !== undefined) return one.digest === other.digest ? "same" : "different";

@@ -24,7 +24,7 @@ export type KnownPath = { readonly at: EpochMillis } & (
   | { readonly kind: "cacheable" }
 );
 
-/** The initial record of a new URL with this path. */
+/** Guesses whether a new URL is private or a long poll, from other URLs that differ only in their query. */
 export function guessFrom(
   path: KnownPath | undefined,
   url: string,
@@ -79,7 +79,7 @@ export function learnOfPath(
   }
 }
 
-/** What a cacheable long poll at `url` shows about its path. */
+/** Describes a path that serves long polls with cacheable responses, so that similar URLs can skip the scout. */
 export const longPollPath = (url: string, outline: ResponseOutline, at: EpochMillis): KnownPath => ({
   kind: "held",
   names: namesOf(url),

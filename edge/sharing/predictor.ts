@@ -24,7 +24,10 @@ import { guessFrom, type KnownPath, learnOfPath, longPollPath } from "./paths.ts
 import { headOf } from "./suitability.ts";
 import type { VisitorInfo } from "./visitor.ts";
 
-/** The predictor's memory limit, enough for two to five thousand URLs. It is taken from the memory for entries. */
+/**
+ * The memory limit for what an isolate learns about URLs' cacheability, enough for two to five thousand URLs. It is
+ * taken from the memory for entries.
+ */
 export const PREDICTOR_BYTES = 4 * MiB;
 /** A URL of which nothing was observed for this long is new again. */
 const KNOWN_MILLIS = 86_400_000;
@@ -39,7 +42,7 @@ export interface Predicted extends Pick<CacheKey, "key" | "url"> {
   readonly visitor: VisitorInfo;
 }
 
-/** The calling shard, with its purges and clock. A shard and its shield may share an isolate, but no records. */
+/** The calling shard's name, purges and current time. The name keeps apart the data of shards in one isolate. */
 export interface Present {
   readonly shard: string;
   readonly purges: PurgeSet;
@@ -71,11 +74,17 @@ export interface ScoutNote extends Omit<Evidence, "vary">, Pick<Item, "vary" | "
   readonly cookies?: readonly string[] | undefined;
 }
 
-/** The JSON records of one cache key, by variant. The item of a path (paths.ts) has only one record. */
+/**
+ * What is known of one cache key, as one JSON record per variant. Also used for a whole path (paths.ts), with one
+ * record.
+ */
 interface Item {
   /** What the last response varied by. */
   readonly vary: readonly string[];
-  /** Every header that has selected a variant. It only grows: a later response without `Vary` merges no records. */
+  /**
+   * Every header that has ever selected a variant. A later response without `Vary` removes none, so variants stay
+   * separate.
+   */
   readonly selecting: readonly string[];
   readonly records: Map<number, string>;
 }
@@ -104,7 +113,7 @@ export class Predictor {
     return { known: guessFrom(path, request.url, sender, present.now), vary: [] };
   }
 
-  /** Records an observation, and returns what is known afterwards. Without `evidence`, it comes from no response. */
+  /** Records an observation, and returns what is known afterwards. Omit `evidence` if no response was involved. */
   observe(request: Predicted, observation: Observation, present: Present, evidence?: Evidence): Known {
     const { now, purges } = present;
     const id = idOf(request, present);
@@ -143,7 +152,9 @@ export class Predictor {
     return latest !== undefined && present.now - latest.at < KNOWN_MILLIS;
   }
 
-  /** The result of a variant's scouts, to be saved on disk; undefined unless its fill is due. */
+  /**
+   * The result of a variant's scouts, to be saved on disk. Undefined unless a background fill is still to follow them.
+   */
   noteOf(request: Predicted, present: Present): ScoutNote | undefined {
     const item = this.#items.peek(idOf(request, present));
     if (item === undefined) return undefined;
@@ -217,7 +228,7 @@ const sizeOf = (text: string): number => 32 + text.length * (/[\u0100-\uffff]/.t
 
 const idOf = ({ key }: Predicted, { shard }: Present): string => `${shard} key ${key}`;
 
-/** The id of the item for a URL's path; undefined for a URL without a query. */
+/** The key for what is known of all URLs with this path and any query. Undefined for a URL without a query. */
 function pathIdOf({ url, route, visitor }: Predicted, { shard }: Present): string | undefined {
   const query = url.indexOf("?");
   return query < 0 ? undefined : `${shard} path ${visitorGroupOf(visitor)} ${route.name} ${url.slice(0, query)}`;
@@ -226,11 +237,17 @@ function pathIdOf({ url, route, visitor }: Predicted, { shard }: Present): strin
 const variantOf = ({ selecting }: Pick<Item, "selecting">, { route, request }: Predicted): number =>
   hash32(variantKey([...ownNames(route), ...selecting], request.headers));
 
-/** Whether a purge has matched a record. The vectors are compared first, because building a purge target is costly. */
+/**
+ * Whether a purge has matched a URL since this knowledge was stored. First checks cheaply whether there is any new
+ * purge.
+ */
 const isPurged = ({ seen, tags }: Stored<unknown>, { url }: Predicted, { purges }: Present): boolean =>
   !coversAll(seen, purges.heard) && purges.verdict(purgeTarget(url, tags), seen) !== "alive";
 
-/** Applies the purges since a record was made. One that matches only Meridian's own tags counts as an editor's save. */
+/**
+ * Updates what is known of a URL for later purges. A purge of all the host's pages, as after an editor's save, erases
+ * less than other purges.
+ */
 function afterPurges(stored: Stored<Known>, request: Predicted, present: Present): Known {
   const known = stored.value;
   if (coversAll(stored.seen, present.purges.heard)) return known;

@@ -8,7 +8,10 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 import { visitorGroupOf } from "./hit-for-pass.ts";
 import type { VisitorInfo } from "./visitor.ts";
 
-/** How many pairs of cache key and visitor group an isolate remembers as exceptions to the default prediction. */
+/**
+ * How many surprises an isolate remembers: private responses to anonymous visitors, and shared responses to logged-in
+ * ones.
+ */
 const MAX_EXCEPTIONS = 4_096;
 
 type Sharing = "private" | "shared";

@@ -39,12 +39,15 @@ export function tagOfSegments(headers: HeadersList, tags: readonly string[]): st
 export const hasLifetime = ({ alwaysRevalidate, freshFor, staleWhileRevalidateFor }: Freshness): boolean =>
   !alwaysRevalidate && freshFor + staleWhileRevalidateFor > 0;
 
-/** Whether a stored response spares the origin any bytes. Otherwise it is stored only for an outage. */
+/**
+ * Whether a stored response can avoid a download, as a hit or through a 304. Otherwise it is stored only for an outage.
+ */
 export const isReusable = (response: StoredResponse): boolean =>
   hasLifetime(response.freshness) || canBeConfirmed(response);
 
 /**
- * Why the rest of a file is not worth fetching, according to the headers of a cacheable 206; undefined if it may be.
+ * Checks whether to fetch the rest of a file after a cacheable 206. Returns the reason against it, or undefined to go
+ * ahead.
  */
 export function objectionToRest(part: StoredResponse): PrivateReason | undefined {
   const { headers } = part;

@@ -13,7 +13,10 @@ import { guestCookiesOf, missesCookies } from "./guest-cookies.ts";
 import { isCookie } from "./traits.ts";
 import type { VisitorInfo } from "./visitor.ts";
 
-/** The request for which a response was fetched: the headers that selected it, sorted, and their values as one text. */
+/**
+ * Identifies the variant that a response was fetched for: the sorted names of the selecting request headers, and their
+ * values as one text.
+ */
 export interface MadeFor {
   readonly vary: readonly string[];
   readonly variant: string;
@@ -27,19 +30,19 @@ export interface OfferedResponse extends Pick<StoredResponse, "status" | "header
   readonly guestCookies?: readonly string[] | undefined;
 }
 
-/** The headers that the recipient's own fill would have, and the request for which the response was fetched. */
+/** The inputs for checking that a waiting request wants the variant that another request has fetched. */
 export interface Pairing {
   readonly requestHeaders: HeadersList;
   readonly madeFor: MadeFor;
 }
 
-/** Why a response cannot serve a request. All but the first are details in `Cache-Status`. */
+/** Why a response cannot serve a request. All values except `other-variant` appear as `detail` in `Cache-Status`. */
 export type Mismatch =
   /** The request has other values of the headers in `Vary`. */
   | "other-variant"
   /** The response has `Vary: *`, or varies by a header that Meridian sets for each client, such as X-Real-IP. */
   | "vary"
-  /** The response was made without the visitor's cookie or credential, and varies by that. */
+  /** The response varies by a cookie or credential that this visitor has, but was fetched without it. */
   | "cookie"
   | "authorization"
   /** The visitor lacks a cookie that the origin would set, or has one that it would delete. */

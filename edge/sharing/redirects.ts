@@ -22,7 +22,8 @@ export function leavesSite(response: MaybeRedirect, url: string): boolean {
 }
 
 /**
- * The headers of a shared response for the visitor who requested `url`. The target's own parameters take precedence.
+ * Adds the visitor's unkeyed query parameters, such as `utm_source`, to a shared redirect's `Location`. Parameters
+ * already in `Location` win.
  */
 export function withOwnParameters(
   response: MaybeRedirect,

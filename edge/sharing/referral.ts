@@ -25,8 +25,8 @@ export interface ReferredRequest extends Pick<Finding, "isAtShield"> {
 }
 
 /**
- * After the region `home` has handed a request over to the shield, the request to report back to it. Undefined unless a
- * fill would now be a hit at the shield.
+ * Prepares a report that tells the region `home` that the shield has served a request which `home` handed over.
+ * Undefined unless a fill would now be a hit at the shield.
  */
 export function referredToShield(
   serving: AdmittedRequest,
@@ -43,7 +43,10 @@ export function referred(serving: AdmittedRequest, privateBy: string): AdmittedR
   return { ...serving, admitted: { ...admitted, handling: handlingWithoutCache(method, admitted.route), privateBy } };
 }
 
-/** What the shard that referred `serving` should learn; undefined if the origin's response was private, as predicted. */
+/**
+ * The finding to send to a shard after its referral, if the origin's response was cacheable after all; otherwise
+ * undefined.
+ */
 export function findingOf(
   serving: AdmittedRequest,
   { status, headers }: Pick<StoredResponse, "status" | "headers">,

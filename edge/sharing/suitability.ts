@@ -21,7 +21,7 @@ import { leavesSite } from "./redirects.ts";
 import { isCleared, traitsInDoubt } from "./traits.ts";
 import type { Trait, VisitorInfo } from "./visitor.ts";
 
-/** Whether a logged-in visitor requests a page or an event stream. That is private whatever is stored. */
+/** Whether a logged-in visitor requests a page or an event stream. Such a request never gets a stored response. */
 export const isOwnPage = ({ unkeyed, wants }: VisitorInfo): boolean =>
   unkeyed === "session" && (wants === "page" || wants === "events");
 
@@ -88,10 +88,16 @@ export function objectionByHead(response: Head, visitor: VisitorInfo): PrivateRe
 
 /** What a response shows about its URL. */
 export type Shareability =
-  /** The response shows nothing: it is an origin's error, or is due to the client's own range or condition. */
+  /**
+   * The response says nothing about cacheability: it is an origin's error, or is due to the client's range or
+   * condition.
+   */
   | { readonly kind: "nothing" }
   | { readonly kind: "shareable" }
-  /** `unless`: it is private for setting these cookies, so visitors who already have them may still share. */
+  /**
+   * The response is private. If only its `Set-Cookie` is the cause, `unless` names the cookies: visitors who have them
+   * may still share.
+   */
   | { readonly kind: "private"; readonly reason: PrivateReason; readonly unless?: readonly string[] };
 
 /** What the response to a visitor's GET shows about sharing its URL with such visitors. */
@@ -128,14 +134,14 @@ function shareabilityOfContent(received: StoreResponse, visitor: VisitorInfo, po
   return reason === undefined ? { kind: "shareable" } : { kind: "private", reason };
 }
 
-/** Whether a stored response is a static file, or a page that the origin means caches to share. */
+/** Whether a stored response is a static file, or a page that is meant for shared caches. */
 export const isForBrowsers = (response: StoredResponse, visitor: VisitorInfo, policy: Policy): boolean =>
   (isFileFor(visitor, response) && !hasRenderedTag(response.headers)) || isMeantForCaches(response, policy);
 
 /**
- * Whether the origin intends a response to be shared. RFC 9111 lets a cache store a page that has only a validator. But
- * servers add an entity tag to every personal page, so a page is shared only if it has a lifetime or a stale window, or
- * is a public file on the origin's disk.
+ * Whether the origin intends a response to be shared. The response must have a lifetime, permit stale use, or have both
+ * `public` and `Last-Modified`. A validator alone is enough for RFC 9111, but servers add an entity tag to personal
+ * pages too.
  */
 function isMeantForCaches({ headers, freshness }: StoredResponse, policy: Policy): boolean {
   if (hasLifetime(freshness)) return true;
