@@ -27,8 +27,8 @@ export function reportIn(request: TierRequest): SharingReport | undefined {
 }
 
 /**
- * The acknowledgement of an earlier release's sharing report. After any other response, its edge would send the report
- * again.
+ * Acknowledges a finding that an edge of an earlier release has sent as a normal request. Any other response would make
+ * the edge resend it.
  */
 export const reportTaken = (): TierResponse => ({
   status: 204,
@@ -38,8 +38,8 @@ export const reportTaken = (): TierResponse => ({
 });
 
 /**
- * Sets `exactFor` on a request. Without it, releases up to 0.18.0 assume that the sender normalizes URLs, and declare
- * shared responses private.
+ * Sets `exactFor`, which tells receivers up to release 0.18.0 that the sender keeps URLs as written. They would
+ * otherwise mark shared responses as private.
  */
 export function markedExact(request: TierRequest): TierRequest {
   const { askedAs, tier } = request.context;

@@ -9,6 +9,6 @@ export interface Lease {
   readonly until: EpochMillis;
 }
 
-/** How long a lease still lasts; 0 without one, and by a clock that was set back to before its beginning. */
+/** How long a lease still lasts. Returns 0 without a lease, or if the clock was set back to before the lease began. */
 export const timeLeft = (lease: Lease | undefined, now: EpochMillis): Millis =>
   millis(lease === undefined || now < lease.from ? 0 : Math.max(0, lease.until - now));

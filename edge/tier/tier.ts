@@ -15,11 +15,11 @@ export interface TierRequest {
   readonly context: RequestContext;
   /** The body of an upload, in the platform's own type. It is forwarded, never read. */
   readonly upload?: unknown;
-  /** The content that `context.content` describes. It can be sent any number of times. */
+  /** The body of a request that is cached by its body, such as a QUERY. It can be resent. */
   readonly content?: Uint8Array | undefined;
 }
 
-/** A finding, with the request that has shown it. */
+/** A finding for a shard, together with the request that it is about. */
 export interface SharingReport extends Finding {
   readonly request: TierRequest;
 }
@@ -55,7 +55,7 @@ export interface KeyedRequest extends TierRequest {
 export interface UpstreamRequest extends KeyedRequest {
   /** The headers of the stored response that this request revalidates. */
   readonly stored?: HeadersList | undefined;
-  /** The purges known now: the response must not be based on an older purge state. */
+  /** The purges that the sending shard knows. The next tier must apply them before it responds. */
   readonly vector: Vector;
   /** Cancels the request: no client waits for its response any more. */
   readonly signal?: CancelSignal | undefined;
@@ -63,11 +63,14 @@ export interface UpstreamRequest extends KeyedRequest {
   readonly selecting?: readonly string[];
   /** The response is for one client alone, so the origin is sent all of the client's headers. */
   readonly isOwn?: boolean;
-  /** The request shares no fetch with requests in other encodings, because its page has a token for each visitor. */
+  /**
+   * The request may not join a fetch for another encoding, because the page has a form token that only one visitor may
+   * get.
+   */
   readonly isAlone?: true | undefined;
   /**
-   * An edge sends the request under a limiter slot that a shard has lent, so the response's `busy` must settle only
-   * when the origin has sent the body.
+   * Set if an edge fetches under a limiter slot that a shard has lent. The slot is then held until the origin has sent
+   * the whole body.
    */
   readonly hasLentSlot?: boolean;
   /** How the request competes for a connection (see `OriginRequest`). */
@@ -82,10 +85,9 @@ export interface UpstreamResponse {
   /** The shield's metadata; absent from an origin's response. */
   readonly meta?: ResponseMeta;
   /**
-   * Set if the response was not fetched from the next tier: it was made from what is stored in another encoding or in
-   * another shard, or from another request's fetch. `dropped`: it is a stored file that the next tier no longer has.
-   * `header`: an edge has got the response under a lent slot, and reported only its head. `image`: it was made from an
-   * image's original.
+   * The response's source, if it was not fetched from the next tier. `stored`: another encoding's or shard's entry.
+   * `under-way`: another request's fetch. `dropped`: a stored file that the next tier no longer has. `header`: an edge
+   * fetched it, and reported only status and headers. `image`: an image's original.
    */
   readonly madeOf?: "stored" | "under-way" | "dropped" | "header" | "image";
   /** The body's length is unknown, and the last response for its key was too large to be stored. */
@@ -133,7 +135,10 @@ export interface UpstreamFailure {
 
 export type UpstreamResult = UpstreamResponse | UpstreamFailure;
 
-/** How a call to one region ended. `onTheWay`: see `timeOnTheWay`. An `unsent` response is the sender's own. */
+/**
+ * How a call to one region ended. `onTheWay`: see `timeOnTheWay`. `unsent`: the call was never made, so the caller
+ * built any response itself.
+ */
 export type CallResult<RegionResponse> =
   | {
       readonly kind: "response";
