@@ -57,9 +57,8 @@ export function wantedBy({ headers, context, stored }: UpstreamRequest): OriginR
 }
 
 /**
- * The client whose share of the origin's slots a fetch uses: the one that began it, by address or IPv6 /64; none for a
- * refresh. Loopback addresses do not count as clients. All clients of a local run have one, so they would share a
- * single slot and leave the others idle.
+ * The client that a fetch counts against at the origin's limiter, as an address or IPv6 /64. Undefined for a background
+ * refresh. Also undefined for loopback addresses, or all clients of a local run would share a single slot.
  */
 export function clientToCharge({ client, demand }: Pick<RequestContext, "client" | "demand">): string | undefined {
   const { address } = client;

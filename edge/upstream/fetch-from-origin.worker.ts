@@ -51,7 +51,7 @@ export interface OriginAccess {
   readonly waitUntil: (work: Promise<unknown>) => void;
 }
 
-/** The response of the route's origin, or of another one of its site, or why there is none. Never rejects. */
+/** Fetches from the route's origin, or from a replica or backup. Returns the response or a failure. Never rejects. */
 export async function fetchFromOrigin(
   request: UpstreamRequest,
   route: Route,
@@ -76,8 +76,9 @@ export async function fetchFromOrigin(
 }
 
 /**
- * Fetches from an origin's port 80. Failures there are not counted as the origin's. If the site has its own
- * `fetchOrigin`, only certificate challenges are sent, because that hook may add a key or remove private content.
+ * Fetches from an origin's port 80. Failures there are not counted as the origin's. This bypasses a site's
+ * `fetchOrigin` hook, which may add credentials or remove private content. So sites with that hook send only
+ * certificate challenges here.
  */
 async function fetchOverPlainHttp(
   original: UpstreamRequest,
@@ -301,8 +302,8 @@ function bodyOf({ whole, body }: OriginResponse<unknown>, headers: HeadersList):
 }
 
 /**
- * The content that is in the request's key, with the client's method. Without it, the origin would respond to a
- * different query.
+ * The body and original method to send to the origin, for a request that is cached by its body. Throws if the body is
+ * lost.
  */
 function contentFor({ content, context }: UpstreamRequest): OriginRequest<never>["content"] {
   if (context.content === undefined) return undefined;

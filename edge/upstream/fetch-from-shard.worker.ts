@@ -21,7 +21,7 @@ import { knownNodes } from "./known-nodes.worker.ts";
 import { type NodeRequest, reach } from "./reach.worker.ts";
 
 export interface ShardCall extends Pick<NodeRequest, "usesSlowProbe" | "onSilent" | "signal" | "after"> {
-  /** Counts refusals because of overload. */
+  /** The metrics that count requests which an overloaded shard could not take. */
   readonly counters: Counters;
   /**
    * Exempts the request from shedding. Many clients wait for it, so refusing it would spare the shard next to nothing.

@@ -26,8 +26,8 @@ export const hasRoomFor = ({ running, limit }: Pick<OriginState, "running" | "li
 const SEED = 0x73686477;
 
 /**
- * How a shadow's response compares with the client's. Entity tags and ranges may differ between two origins of the same
- * content. `failed`: the shadow gave none.
+ * Compares the status that the client got with that of a mirrored request to a trial origin. 206 and 304 count as 200,
+ * because origins may differ in ranges and entity tags.
  */
 export function compareStatus(own: number, shadow: UpstreamResult): "same" | "different" | "failed" {
   if (shadow.kind === "failure") return "failed";

@@ -10,7 +10,10 @@ import { LIMITS } from "../../config/limits.ts";
 import { between, type EpochMillis, type Millis } from "../../config/runtime/units.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
-/** How many late responses in a row set the baseline delay, with which later ones are compared. */
+/**
+ * How many responses in a row over `queuedMillis` set the baseline delay. Only a delay that grows beyond the baseline
+ * counts as overload.
+ */
 const FIRST_RESPONSES = 4;
 /**
  * An overload begins after this many responses in a row, over `LATE_FOR_MILLIS`, that are clearly slower than the
@@ -19,17 +22,20 @@ const FIRST_RESPONSES = 4;
 export const LATE_RESPONSES = 6;
 const LATE_FOR_MILLIS = 500;
 /**
- * Shedding stops after this long without a timely response or a growing delay, because the delay was then not due to a
- * queue.
+ * Shedding stops if a node's delay stays high but steady for this long. A queue would have shrunk or grown, so the
+ * delay has another cause.
  */
 const IN_VAIN_MILLIS = 15_000;
-/** How much slower than the baseline a response must be to suggest a growing queue. A constant delay varies less. */
+/** How much a node's delay must grow to suggest a growing queue. Smaller rises are ordinary jitter. */
 const LATER_BY_MILLIS = 50;
-/** An isolate with fewer requests a second has no queue: that is a hundredth of what a Durable Object can serve. */
+/**
+ * Below this many requests a second, an isolate is assumed to have no queue. A Durable Object can serve a hundred times
+ * as many.
+ */
 export const IDLE_PER_SECOND = 10;
-/** During an overload, the maximum number of further requests that one response permits. */
+/** During an overload, each response from the node earns the sender credit for at most this many more requests. */
 const ROOM_MADE = 2;
-/** Shedding stops once more than this many permitted requests go unused: the overload is over. */
+/** Shedding stops once a sender has saved up credit for more than this many requests: the overload is over. */
 const ROOM_UNUSED = 20;
 
 /** Decides which of one isolate's requests are sent to one node. */
@@ -38,12 +44,14 @@ export class Shedding {
   #room: number | undefined;
   #sentAt: EpochMillis | undefined;
   #respondedAt: EpochMillis | undefined;
-  /** When the node's queue last grew, or was short enough. */
+  /**
+   * When the node's delay last grew or was within `queuedMillis`. A delay that stays high and steady ends the shedding.
+   */
   #movedAt = 0;
   /** How many responses in a row were late. `#usual` is their baseline delay. */
   #late = 0;
   #usual = 0;
-  /** The current run of responses that are clearly slower than the baseline, if there is one. */
+  /** The current streak of responses that are clearly slower than `#usual`, if any. */
   #later: { readonly count: number; readonly since: EpochMillis; readonly longest: number } | undefined;
 
   /** Whether a request may be sent now. During an overload, that uses up one permitted request. */
@@ -57,7 +65,10 @@ export class Shedding {
     return true;
   }
 
-  /** Whether the node has just responded to another request, so that it is busy if it does not respond to this one. */
+  /**
+   * Whether the node has just responded to any request. If so, its silence on another request means that it is busy,
+   * not lost.
+   */
   isResponding(now: EpochMillis): boolean {
     return this.#respondedAt !== undefined && between(this.#respondedAt, now) < LIMITS.aliveProbeAfterMillis;
   }
