@@ -99,8 +99,8 @@ export class ShardUsage {
 }
 
 /**
- * Adds the usage of one region's shards to `counters`, unless the push to the meter would otherwise be empty. If
- * `counters` runs out of room, the remaining shards go first next time: `shards` is maintained in that order.
+ * Adds the usage of a region's shards to `counters`. An idle isolate adds nothing, so that it sends no metrics.
+ * Reported shards move to the end of `shards`, so any that did not fit go first next time.
  */
 export function reportUsage(
   shards: Map<string, ShardUsage>,

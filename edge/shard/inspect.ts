@@ -60,10 +60,7 @@ export interface Inspection {
   /** The stored variants of the key. The variant for this request comes first. */
   readonly stored: readonly StoredVariant[];
   readonly lookup: Lookup;
-  /**
-   * Why the request would be sent whole, as `Cache-Status` names it. Unless `lookup` is `unshared`, it would be a
-   * scout.
-   */
+  /** Why the request would be sent whole, as a scout or a private request. Uses the term from `Cache-Status`. */
   readonly wholeBy?: string | undefined;
   readonly learned?: LearnedTraits | undefined;
   /**
@@ -132,7 +129,8 @@ export function inspect(
 }
 
 /**
- * Adds `doubt` to an inspection. The stored response's tags are used in place of the tags that a replica would send.
+ * Adds to an `explain` result why a fetch would avoid the origin's replicas. Nothing is fetched, so purges are matched
+ * against the stored response's tags.
  */
 export async function withDoubt(
   inspection: Inspection,

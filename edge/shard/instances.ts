@@ -5,7 +5,10 @@
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { type Hold, ObjectMemory } from "../body/flight-memory.ts";
 
-/** A shard whose memory use is constant for this long has probably moved. No request waits so long for an origin. */
+/**
+ * A shard that neither takes nor releases memory for this long has probably left the isolate: a real request would have
+ * ended sooner.
+ */
 export const SILENT_INSTANCE_MILLIS = 300_000;
 
 /** The functions with which an instance counts the memory of its flights, and of its encoders and decoders. */
@@ -29,7 +32,7 @@ export class Instances {
     return { hold: flights.hold, holdCoder: coders.hold };
   }
 
-  /** Stops counting the memory that silent instances hold. Call it with each request. */
+  /** Removes the memory of long-inactive shards from the isolate's total. Call this with each request. */
   check(now: EpochMillis): void {
     if (Math.abs(now - this.#checkedAt) < SILENT_INSTANCE_MILLIS) return;
     this.#checkedAt = now;

@@ -34,8 +34,8 @@ const isRepetition = (result: StoredResult | UnstoredResult): boolean =>
   (result.kind === "stored" && result.isRepetition === true) || result.response.meta?.overtaken === "again";
 
 /**
- * Adds `fetchedAfter`: when the origin was contacted. A shard needs that time for every fetch, since the shard may
- * learn of a purge before its shield does.
+ * Adds `fetchedAfter`: when the origin was contacted. If a purge overtakes the response later, the shard uses this time
+ * to decide which waiting requests may still get it.
  */
 export function withFetchTime(
   { arrivedAt }: ShardRequest,
@@ -49,7 +49,8 @@ export function withFetchTime(
 }
 
 /**
- * Marks a response as overtaken. An edge of an earlier release ignores the mark, and obeys only the limit in `share`.
+ * Flags a response as overtaken. Older edges ignore the flag, so `share.joinableFor` is also shortened to exclude
+ * requests that arrived after the fetch began.
  */
 export function asOvertaken(
   shardRequest: ShardRequest,

@@ -37,8 +37,8 @@ export interface ReusePorts {
 }
 
 /**
- * What a request may share, given its lookup. `found` is an entry only if that entry may serve the request, now or
- * after a revalidation.
+ * A lookup's result, with the decision whether the visitor may get a shared response. `found` is an entry only if that
+ * entry may serve the request, now or after a revalidation.
  */
 export interface LookupPlan {
   readonly sharing: SharingDecision;
@@ -85,8 +85,8 @@ export class ReuseCheck {
   }
 
   /**
-   * Whether an entry may be the request's `standby`, which is served only if the origin fails. That includes URLs whose
-   * fills fail, since an outage begins that way.
+   * Whether an entry may be served to this visitor if the origin fails. Also allowed after the URL's fills have failed,
+   * since an outage begins that way.
    */
   #isStandby(shardRequest: ShardRequest, { response }: Entry, { sharing, vary }: Omit<LookupPlan, "found">): boolean {
     const { store, now } = this.#ports;
@@ -98,7 +98,7 @@ export class ReuseCheck {
   }
 
   /**
-   * What the predictor knows about a request's URL, and the request headers that are expected to select its variants.
+   * What the shard has learned about sharing a request's URL, and the headers that are expected to select its variants.
    */
   knownOf(shardRequest: ShardRequest): { readonly known: Known; readonly vary: readonly string[] } {
     const { known, vary: named } = this.#ports.predictor.knownOf(shardRequest, presentOf(this.#ports));
@@ -114,7 +114,7 @@ export class ReuseCheck {
     return { sharing: decide(known, shardRequest, stored, now()), vary };
   }
 
-  /** Whether an entry can be served only after a fill has succeeded. */
+  /** Whether an entry must be revalidated, and cannot be served stale if that fails. */
   #needsFill(shardRequest: ShardRequest, entry: Entry): boolean {
     const reuse = this.reuse(shardRequest, entry, this.entryVerdict(entry));
     if (reuse.kind !== "revalidate" || reuse.reason === "request") return false;
@@ -136,8 +136,8 @@ export class ReuseCheck {
   }
 
   /**
-   * Whether a request has a header that its URL varies by, but that fills never send. `learned`: header names that
-   * count in addition to the stored `Vary`.
+   * Whether the response varies by a header that the request has but fills never send. Checks the stored `Vary` and the
+   * names in `learned`.
    */
   hasUnlistedHeader({ key, route, request }: ShardRequest, learned: readonly string[]): boolean {
     return unlistedIn(route, [...(this.#ports.store.varyOf(key) ?? []), ...learned], request.headers).length > 0;
@@ -195,14 +195,12 @@ export class ReuseCheck {
   }
 
   /**
-   * Until when a response that was fetched without a lease may be sent; undefined if there is a lease, or the route
-   * needs none. A shield's response is valid for the rest of the shield's lease. The origin's response is valid for one
-   * lease from the later of two instants:
-   * 1. when the shard contacted the origin;
-   * 2. when the shard last synchronized with its hub, but at most `hearingMillis` after the first instant. The hub may
-   *    be cut off too, and after that time a newer purge could be complete without that hub.
+   * The deadline for sending a response that was fetched without a lease. Undefined if there is a lease, or the route
+   * needs none.
    *
-   * A 304 counts only with a strong ETag, which proves that the stored body is still the origin's.
+   * A shield's response is valid for the rest of the shield's lease. An origin's response is valid for one lease period
+   * after the fetch began or after the last sync with the hub, whichever is later. The hub may be cut off too, so a
+   * sync counts only up to `hearingMillis` after the fetch began. A 304 may be used only with a strong ETag.
    */
   releasableUntil(shardRequest: ShardRequest, result: StoredResult | UnstoredResult): EpochMillis | undefined {
     if (this.trust(shardRequest) !== "ask") return undefined;
@@ -219,8 +217,8 @@ export class ReuseCheck {
   }
 
   /**
-   * How long the receiver may use a response, counted from the receiver's request. The time ends with the shard's
-   * lease, or at `until` if there is no lease.
+   * How long the requesting edge or shard may serve a response, counted from `arrivedAt`. The limit is this shard's
+   * lease, or else `until`.
    */
   validFor(arrivedAt: EpochMillis, until?: EpochMillis, route?: LeaseUse): Millis | undefined {
     const { purgeState, now } = this.#ports;

@@ -36,11 +36,11 @@ export const VERSION_LATE_MILLIS = 10_000;
 /** Residency rules that are longer than this are stored as a hash, so that the rules of all versions fit one row. */
 const EXCLUSION_CHARACTERS = 32 * KiB;
 
-/** What the versions in use allow for a URL. */
+/** Checks that keep caching safe while several configuration versions are in use. */
 export interface VersionRules {
   /** Whether the URL's response may be stored under this version. */
   readonly mayStore: (url: string) => boolean;
-  /** Whether every edge reports it when an unsafe method changes the URL. */
+  /** Whether all edges would notify the shard of a POST, PUT or DELETE to the URL. */
   readonly isReported: (url: string) => boolean;
 }
 
@@ -62,7 +62,7 @@ interface ShardVersionsContext<Parts> {
   clear(): void;
 }
 
-/** The storage key under which a shard records the versions in use. */
+/** The storage key for the configuration versions that the shard has adopted. */
 const TAKEN_OVER = "versions";
 
 interface TakenOver {
@@ -70,7 +70,7 @@ interface TakenOver {
   readonly since: EpochMillis;
   /** The replaced versions that edges may still use. */
   readonly before: readonly VersionId[];
-  /** The residency rules that keep responses out of the shard's region, for each version in use. */
+  /** For each configuration version in use, the residency rules that exclude this region. */
   readonly exclusions: readonly (string | undefined)[];
 }
 
@@ -97,11 +97,11 @@ export class ShardVersions<Parts> {
    * undefined.
    */
   #late: { readonly until: number; readonly configs: readonly (Config | undefined)[] } = { until: 0, configs: [] };
-  /** The ids of the replaced versions in `#late`. */
+  /** The ids of replaced configuration versions that edges may still use. */
   #before: readonly VersionId[] = [];
   readonly #fetching = new Map<VersionId, Promise<WholeVersion | undefined>>();
 
-  /** The core and next tier of the compiled configuration. Use them for work that depends on no route. */
+  /** The request handlers for the deployed configuration. Use them for work that depends on no route. */
   readonly any: Parts;
 
   constructor(context: ShardVersionsContext<Parts>) {
@@ -109,7 +109,7 @@ export class ShardVersions<Parts> {
     this.any = this.#partsOf(COMPILED, context.compiled).parts;
   }
 
-  /** The core and next tier of every version, since an invalidation must reach all versions. */
+  /** The request handlers for every configuration version, since an invalidation must reach them all. */
   get all(): readonly Parts[] {
     return [...this.#made.values()].map(({ parts }) => parts);
   }
@@ -132,7 +132,8 @@ export class ShardVersions<Parts> {
   }
 
   /**
-   * Gets the active versions from the hub. A provisional lease is enough, because new versions are pushed to every hub.
+   * Gets the active configuration versions from the hub. Does not wait for a full lease: the hub is sent new versions
+   * without having to contact its peers.
    */
   async #consult(vector: Vector): Promise<void> {
     const { purgeState } = this.#context;
@@ -196,8 +197,8 @@ export class ShardVersions<Parts> {
   }
 
   /**
-   * The replaced versions that edges may still use. Only the latest are included, or they would evict the versions in
-   * use, whose number is `inUse`.
+   * The replaced configuration versions that edges may still use. Truncated, so that they fit into the cache of
+   * versions beside the `inUse` active ones.
    */
   #stillUsed({ active, since, before }: TakenOver, inUse: number): VersionId[] {
     const { compiled, now } = this.#context;
@@ -257,7 +258,7 @@ export class ShardVersions<Parts> {
   }
 }
 
-/** Whether a region may see the responses of a normalized URL, whichever routes' conditions the request meets. */
+/** Whether `region` may store a normalized URL: the `residency` of every route that could match must allow it. */
 const mayHold = ({ routes }: Pick<Config, "routes">, region: RegionId, url: string): boolean =>
   [...readingRoutes(routes, url)].every((route) => route?.residency?.includes(region) !== false);
 

@@ -13,9 +13,12 @@ import type { DiskUsage } from "../cache-usage.ts";
 import { DiskCache, type DiskCachePorts } from "./disk-cache.ts";
 import type { DiskCacheRow, DiskCacheRows } from "./row.ts";
 
-/** The pause between a response and a write. A failed write resets the shard, and breaks off bodies being sent. */
+/** A write waits this long after a response, so that the body can finish first: a failed write resets the shard. */
 export const DISK_CACHE_AFTER_MILLIS = 50;
-/** How long a shard writes nothing after a failure. Its disk is probably full, and each attempt breaks responses. */
+/**
+ * How long a shard writes nothing after a failed write. The disk is probably full, and each failure resets the shard,
+ * aborting its responses.
+ */
 export const DISK_CACHE_PAUSE_MILLIS = 600_000;
 
 /** When each shard may write to its disk again, by name. A shard is listed during a write, and after a failed one. */
@@ -23,7 +26,7 @@ const pausedUntil = new Map<string, EpochMillis>();
 
 interface ShellPorts extends DiskCachePorts {
   readonly after: After;
-  /** Receives the disk's size and counts. */
+  /** Updated with the disk's size and its written and evicted rows. */
   readonly usage: DiskUsage;
 }
 
@@ -84,8 +87,8 @@ export class DiskCacheShell {
   }
 
   /**
-   * Writes the batch, and never rejects. The pause that follows a failure is recorded in advance, because a failure may
-   * end this instance before any code can run.
+   * Writes the queued entries, and never rejects. Further writes are blocked in advance and unblocked on success,
+   * because a failure may end this instance before any code runs.
    */
   async #write(): Promise<void> {
     const resumesAt = addMillis(this.#now(), millis(DISK_CACHE_PAUSE_MILLIS));

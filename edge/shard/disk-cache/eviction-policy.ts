@@ -28,7 +28,8 @@ export const byFrequency = (frequencies: Frequencies): EvictionPolicy => ({
 const RECENCY_SLOTS = 2 ** 18;
 
 /**
- * Evicts the least recently used row. Keys share the cells that record their last use, so a key may seem too recent.
+ * Evicts the least recently used row. Last uses are kept in a hash table, so a collision may make a key seem too
+ * recent.
  */
 export class ByRecency implements EvictionPolicy {
   readonly admitsAll = true;

@@ -18,14 +18,13 @@ import { type DiskCacheRows, entryOf, idsOfUrl, keyHashOf, parseHead } from "./r
 /** The number of rows in an eviction sample, and how many of them may be evicted. */
 const SAMPLED_ROWS = 64;
 const EVICTED_TOGETHER = 16;
-/** A write is refused after this many samples, unless the policy admits every row. */
+/**
+ * How many samples of rows are searched for victims before a write is refused. Ignored if the policy admits every row.
+ */
 const SAMPLES_FOR_A_WRITE = 8;
 /** After this many deleted rows, a write continues to evict only until it has freed twice the bytes that it needs. */
 const DELETED_FOR_A_WRITE = SAMPLES_FOR_A_WRITE * EVICTED_TOGETHER;
-/**
- * The rows in a sample of the search for purged rows. This sample is smaller, because each row's headers and tags are
- * parsed.
- */
+/** How many rows are checked for purges at a time. Few, because each row's headers and tags must be parsed. */
 const SEARCHED_ROWS = 32;
 
 interface SizedRow {
@@ -46,17 +45,17 @@ export class Eviction {
   /** The row id at which the next eviction sample begins. */
   #next: number;
   /**
-   * The search for purged rows: the id after its last sample, and the purge set's version when this pass began. An
-   * instance's first pass has no version, because it skips the rows before its first sample.
+   * The progress of the scan for purged rows: the next id, and the purge set's version at the scan's start. The first
+   * scan starts mid-table and is incomplete, so it has no version.
    */
   #search: { readonly next: number; readonly version: number | undefined };
-  /** The last version of the purge set under which all rows were searched. */
+  /** The purge set's version for which all purged rows have been deleted. */
   #searchedVersion: number | undefined;
   #deletedRows = 0;
   /** The rows that were evicted or refused since this instance began. */
   readonly counts: EvictionCounts = noEvictions();
 
-  /** The hash of `startedAt` chooses the id at which the first samples begin. */
+  /** `startedAt` seeds the choice of the first rows to consider for eviction. */
   constructor(rows: DiskCacheRows, capacity: Bytes, policy: EvictionPolicy, startedAt: EpochMillis) {
     this.#rows = rows;
     this.#capacity = capacity;
@@ -88,8 +87,8 @@ export class Eviction {
   }
 
   /**
-   * Deletes hard-purged rows. Reading heads is slow, so the search pauses at the first full sample without a purged
-   * row. The next write resumes the search.
+   * Deletes hard-purged rows. Parsing rows is slow, so the scan pauses after `SEARCHED_ROWS` rows without a match,
+   * until the next write.
    */
   #deletePurged(isDone: () => boolean, purges: PurgeSet | undefined): void {
     if (purges === undefined || purges.isEmpty) return;
@@ -102,7 +101,7 @@ export class Eviction {
     }
   }
 
-  /** The next sample of the search for purged rows. */
+  /** Returns the next rows to check for purges. */
   #nextHeads(version: number): ReturnType<DiskCacheRows["rowsIn"]> {
     const { next: first, version: beganUnder } = this.#search.next === 0 ? { next: 0, version } : this.#search;
     const sample = this.#rows.rowsFrom(first, SEARCHED_ROWS);
@@ -142,8 +141,8 @@ export class Eviction {
   }
 
   /**
-   * The next sample for eviction. It wraps around to the first row. Otherwise the last few rows would be compared only
-   * with each other.
+   * Returns the next candidates for eviction. Wraps around at the table's end, so that the last rows also compete in a
+   * full sample.
    */
   #sample(): readonly SizedRow[] {
     const last = this.#rows.rowsFrom(this.#next, SAMPLED_ROWS);

@@ -83,13 +83,13 @@ const VARIANTS_PER_KEY = 2 ** 6;
 
 const idsWith = (hash: number, ids: number): IdRange => ({ first: hash * ids, last: (hash + 1) * ids - 1 });
 
-/** The ids of a URL's rows. Another URL rarely has the same ids, and then loses its rows as well. */
+/** The id range of a URL's rows. After a rare hash collision, deleting the range also deletes another URL's rows. */
 export const idsOfUrl = (url: string): IdRange => idsWith(hash32(url), KEYS_PER_URL * VARIANTS_PER_KEY);
 
 export const keyHash = ({ key, url }: Pick<CacheKey, "key" | "url">): number =>
   hash32(url) * KEYS_PER_URL + (hash32(key) % KEYS_PER_URL);
 
-/** The hash of the key that has a row of this id. */
+/** Extracts the cache key's hash from a row id. */
 export const keyHashOf = (id: number): number => Math.floor(id / VARIANTS_PER_KEY);
 
 /** The ids of a key's rows. Other keys of its URL may have the same ids. */
@@ -130,8 +130,8 @@ export function parseHead(json: string): RowHead | undefined {
 }
 
 /**
- * Whether a row may stay after a 304: tags, `Vary`, lifetimes and immutability are unchanged. The row's old age is
- * safe.
+ * Whether a 304 leaves a row valid: tags, `Vary`, lifetimes and immutability are unchanged. The row then merely expires
+ * too early.
  */
 export const staysCurrent = (before: StoredResponse, after: StoredResponse): boolean =>
   rulesOf(before) === rulesOf(after) && before.headers.has(DROPPED_AT_HEADER) === after.headers.has(DROPPED_AT_HEADER);
@@ -146,8 +146,8 @@ export const isUsable = (head: RowHead, policy: Policy): boolean =>
   (head.response.policy === versionOf(policy) || differsOnlyForCookies(head, policy)) && !hasMoved(head, policy);
 
 /**
- * Whether a row without `Set-Cookie` was stored under this policy, except for `storeSetCookie: "explicit"`, the default
- * of release 35d78f91.
+ * Whether a row's policy differs from `policy` only in having `storeSetCookie: "explicit"`, the default of release
+ * 35d78f91. Rows with `Set-Cookie` never qualify.
  */
 const differsOnlyForCookies = ({ response }: RowHead, policy: Policy): boolean =>
   response.policy === versionOf({ ...policy, storeSetCookie: "explicit" }) &&

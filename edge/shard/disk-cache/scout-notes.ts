@@ -15,8 +15,8 @@ const NOTE_BYTES = 4 * KiB;
 /** The largest share of the disk that scouts' results may occupy. */
 const SHARE_OF_DISK = 1 / 16;
 /**
- * The rate limit for writing scouts' results, because rows are billed. A shard that sees more new URLs than this is
- * busy, and keeps its isolate.
+ * The rate limit for writing scouts' results, because rows are billed. A busier shard stays running, and so keeps the
+ * results in memory.
  */
 export const NOTE_RATE = { burst: 100, perSecond: 0.05 } as const;
 /** A scout's saved result expires after a week, because the page has probably changed by then. */
@@ -57,7 +57,7 @@ export class ScoutNotes {
     return true;
   }
 
-  /** Drops a scout's unwritten result, because its page has been stored. */
+  /** Cancels the queued disk write of a scout's result, once the key's response is cached. */
   withdraw(key: string): void {
     this.#unwritten.delete(this.#idOf(key));
   }

@@ -35,7 +35,10 @@ import type { SiblingPorts } from "./siblings.ts";
 export const ENCODER_BYTES = 1.5 * MiB;
 /** The encoder is flushed when the origin pauses this long, so that a page's <head> does not wait for its footer. */
 const COMPRESS_FLUSH_MILLIS = 25;
-/** Bodies up to this length are encoded in one call, at half the cost. That blocks the isolate for about 2 ms. */
+/**
+ * Bodies up to this length are encoded in one call, which costs half as much as streaming but blocks the isolate for
+ * about 2 ms.
+ */
 const COMPRESS_AT_ONCE_BYTES = 64 * KiB;
 /**
  * After this much output, a coder lets other events run. A stored body waits for no I/O, and would hold up its shard.
@@ -45,7 +48,10 @@ const TURN_BYTES = 2 * MiB;
 /** Bytes that the encoders and decoders of this isolate hold. */
 let heldByCoders = 0;
 
-/** Updates `heldByCoders`. Shards call this through instances.ts, which frees the count of a shard that was reset. */
+/**
+ * Counts the memory of encoders and decoders. Shards call this through instances.ts, which releases a reset shard's
+ * bytes.
+ */
 export const holdCoder: Hold = (byteLength) => {
   heldByCoders += byteLength;
 };
@@ -55,7 +61,7 @@ interface CoderPorts {
   readonly holdCoder: Hold;
 }
 
-/** The encoder and decoder of one shard. `memory`: bytes for all encoders and decoders of the isolate. */
+/** Creates a shard's `encode` and `decode` functions. `memory` is a limit for the whole isolate. */
 export const codersWith = (ports: CoderPorts, memory: Bytes): Pick<SiblingPorts, "encode" | "decode"> => ({
   encode(plain, encoding) {
     const length = lengthOf(plain);
@@ -158,10 +164,9 @@ const DECODERS: Readonly<Record<Encoding, () => Coder>> = {
 };
 
 /**
- * Lets a Brotli coder take each step in a microtask, as workerd's other coders do. Otherwise each step calls the next
- * one, whether or not its output is read, and the stack overflows after some megabytes. **Decided: no small pieces of
- * input instead.** Small pieces would need no access to the coder's internals, but a kilobyte of Brotli can hold a
- * gigabyte.
+ * Makes a Brotli coder run each step in a microtask, like workerd's other coders. Otherwise the steps recurse, whether
+ * or not the output is read, and the stack overflows. **Decided: patch the coder's internals.** Splitting the input
+ * would not help, since one kilobyte can expand to a gigabyte.
  */
 function stepwise(coder: Coder): Coder {
   const handle = coder._handle;

@@ -21,7 +21,10 @@ import type { UpstreamRequest, UpstreamResponse } from "../../tier/tier.ts";
  * content that is served.
  */
 const REMEMBERED_RESPONSES = 1_024;
-/** How long fills accept encodings again after a plain response could not be stored in segments. */
+/**
+ * A large file is fetched uncompressed in order to store it in segments. If that fails, it is not tried again for this
+ * long.
+ */
 export const UNSEGMENTED_MILLIS = 3_600_000;
 
 /**
@@ -38,7 +41,7 @@ export class OversizedResponses {
     this.#now = now;
   }
 
-  /** Whether the fetch must send `Accept-Encoding: identity`. A client's own request retains its encodings. */
+  /** Whether the fetch must send `Accept-Encoding: identity`, so that a large file can be stored in segments. */
   needsPlain({ context, keyed, isOwn }: UpstreamRequest): boolean {
     // Request a plain segment unencoded: a server that compresses would send the whole file, under another ETag.
     if (context.segment !== undefined) return context.segment.isEncoded !== true;
@@ -46,8 +49,8 @@ export class OversizedResponses {
   }
 
   /**
-   * Records whether a response is too large for an entry. If the length is unknown, the returned response has
-   * `wasTooLarge` if the previous response for its key was too large.
+   * Records whether a response is too large for an entry. A response of unknown length is returned with `wasTooLarge`
+   * if its predecessor was too large.
    */
   watch(request: UpstreamRequest, response: UpstreamResponse, requestedAs: "plain" | "as-given"): UpstreamResponse {
     const { status, headers, body, madeOf } = response;

@@ -30,7 +30,7 @@ export interface SiblingPorts {
   readonly decode: (encoded: ByteSource, encoding: Encoding) => ByteSource | undefined;
 }
 
-/** A request to an origin, with everything derived from the request and its route. */
+/** An upstream request, with its cache key, route and wanted encoding. */
 export interface EncodingRequest extends CacheKey {
   readonly request: UpstreamRequest;
   readonly route: Route;

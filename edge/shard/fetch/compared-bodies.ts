@@ -31,7 +31,7 @@ import { type Expectation, type Fetch, type FetchPorts, sourceOf } from "./keep.
 
 /** A static file larger than this is compared by its strong ETag, because it is not stored in one piece. */
 export const COMPARED_FILE_BYTES = 1 * MiB;
-/** The largest body of a fill that is held back for a comparison. */
+/** The size limit for buffering a fill's body to compare it with visitors' responses. */
 const GATHERED_BYTES = 2 * MiB;
 
 /** Adds the promise of a digest to a visitor's own cacheable response, if a comparison may need it. */

@@ -39,20 +39,21 @@ const lacksFile = (response: UpstreamResponse): boolean =>
 const SCRIPT_OR_STYLE = /^\w+\/(?:(?:x-)?javascript|css)\b/i;
 
 /**
- * Whether a response means "no such file" from a server, a single-page application or a bucket. Any other refusal is
- * obeyed.
+ * Whether a response to a request for a script may mean "no such file": a 404, a single-page application's 200, or S3's
+ * 403.
  */
 const isNotFound = ({ status, headers }: UpstreamResponse): boolean =>
   status === 404 || status === 200 || (status === 403 && headers.has("x-amz-request-id"));
 
-/** Whether the next tier has responded without a file, although this shard stores one for the key. */
+/** Whether the origin seems to have deleted a file (a 404, for example) that this shard should keep serving. */
 export function isDropped(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): boolean {
   // mutant: dropped-file-goes
   return lacksFile(response) && survivingFiles(ports, fetch, response).length > 0;
 }
 
 /**
- * Whether storing a 404 or redirect would evict the dropped file. A response with another `Vary` replaces all variants.
+ * Whether storing a 404 or redirect would evict a file that should outlast its deletion at the origin. A different
+ * `Vary` replaces all variants.
  */
 export const wouldEvictFile = (ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): boolean =>
   isDropped(ports, fetch, response) &&
@@ -109,7 +110,10 @@ export async function fromDroppedFile(
   return keep(ports, plain, { response: decoded, seen }, { ...response, headers });
 }
 
-/** The stored variants that remain usable despite the response `missing`. */
+/**
+ * The stored variants that may still be served although the origin has deleted the file. `missing`: the origin's
+ * response.
+ */
 function survivingFiles(ports: FetchPorts, fetch: Fetch, missing: UpstreamResponse): HeldVariant[] {
   const { store, now } = ports;
   return store.variantsOf(fetch).filter(({ entry }) => {
@@ -125,7 +129,7 @@ function survivingFiles(ports: FetchPorts, fetch: Fetch, missing: UpstreamRespon
 const isFreshImmutable = ({ target, response: { freshness } }: Entry, now: EpochMillis): boolean =>
   target.isImmutable === true && !freshness.alwaysRevalidate && ttlOf(freshness, now) > 0;
 
-/** How long `pageSeconds` can serve a page of a fetch's host, on any route. */
+/** The longest time for which any route of the fetch's host serves a page under `pageSeconds`. */
 function pagesServedFor({ config }: FetchPorts, { url }: Fetch): Millis {
   const host = hostOf(partsOfUrl(url).host);
   const durations = compiled(config.routes).map(({ hosts, route: { ttl } }) =>
@@ -136,7 +140,10 @@ function pagesServedFor({ config }: FetchPorts, { url }: Fetch): Millis {
   return toMillis(seconds(Math.max(...durations)));
 }
 
-/** Adds the time of the first 404 to an entry. The time is a header, so that it reaches the disk and the tier below. */
+/**
+ * Records in an entry when the origin first reported its file missing. A header is used, so the time also reaches the
+ * disk and downstream shards.
+ */
 function asDropped(entry: Entry, now: EpochMillis): Entry {
   const { response } = entry;
   if (isFreshImmutable(entry, now) || response.headers.has(DROPPED_AT_HEADER)) return entry;
@@ -145,8 +152,8 @@ function asDropped(entry: Entry, now: EpochMillis): Entry {
 }
 
 /**
- * Whether a stored variant can serve a fill. Only Accept-Encoding may differ, and Origin if CORS allows the request's
- * origin.
+ * Whether a stored variant suits the fetch's request. Their selecting headers must match, except Accept-Encoding, and
+ * Origin if CORS allows it.
  */
 function fits({ decode }: FetchPorts, fetch: Fetch, { vary, variant, entry }: HeldVariant): boolean {
   const { request, route, visitor, policy } = fetch;

@@ -17,8 +17,8 @@ import { cacheable, evidenceOf, isFromOrigin, shareabilityOfResponse } from "./o
 type Ports = Pick<FetchPorts, "predictor" | "store" | "purgeState" | "now">;
 
 /**
- * The predictor's separate record for the HEADs of a key. The record's URL has no query, so that it does not affect the
- * path's record (sharing/paths.ts).
+ * The key and URL under which the results of HEAD requests are remembered. The query is removed, so that they do not
+ * affect what is known about the path (sharing/paths.ts).
  */
 const ofHeads = (shardRequest: ShardRequest): Predicted => ({
   ...shardRequest,
@@ -54,7 +54,7 @@ export function noteHead(ports: Ports, shardRequest: ShardRequest, result: Fetch
   noteScout(ports, ofHeads(shardRequest), response);
 }
 
-/** Restores the result of an earlier scout or HEAD, if the predictor knows nothing of the URL. */
+/** Restores the saved result of an earlier scout or HEAD, if the shard remembers nothing about the URL. */
 export function restoreFirstVisit(ports: Ports, shardRequest: ShardRequest): void {
   const { predictor, store } = ports;
   const present = presentOf(ports);

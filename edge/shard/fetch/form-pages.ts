@@ -23,7 +23,7 @@ import { hasUsablePage } from "./stored-errors.ts";
 
 /** The size limit for reading a page. It applies to the body as sent. */
 const READ_BYTES = 2 * MiB;
-/** The timeout for reading the refresh of a stored page. Visitors get the stored page meanwhile. */
+/** The timeout for reading a page's new version while visitors get the stored version. */
 const REFRESH_MILLIS = 60_000;
 /**
  * Matches an HTML tag. A response without one is not a page: it is a health check's `ok`, or the output of a program
@@ -88,7 +88,8 @@ export function readForRenewal(
 }
 
 /**
- * Whether a fetch has joined a fetch in another encoding, and would give that fetch's form token to a second visitor.
+ * Whether a response has a form token and was fetched for another visitor, in another encoding. Serving it would leak
+ * the token.
  */
 export const hasBorrowedToken = (fetch: Fetch, { madeOf, headers }: UpstreamResponse): boolean =>
   madeOf === "under-way" && headers.has(FORM_TOKEN_MARK) && !discardsPrivate(fetch);

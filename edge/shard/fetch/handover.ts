@@ -37,23 +37,25 @@ import { wantedBy } from "../../upstream/demand.ts";
  * origin.
  */
 const LONE_QUEUE_TIMEOUT_MILLIS = 200;
-/** How long a crowd's fill waits for a connection: the time for each of its visitors, and the maximum. */
+/** How long a shared fill may wait for a connection, per waiting visitor. The next constant caps the total. */
 const VISITOR_QUEUE_TIMEOUT_MILLIS = 400;
 const CROWD_QUEUE_TIMEOUT_MILLIS = 8_000;
-/** For this long after a handover, the next fill of its URL competes for a connection as if it had one more visitor. */
-const RECENT_MILLIS = 10_000;
-/** Enough keys for `RECENT_MILLIS` at 200 handovers a second. */
-const RECENT_KEYS = 2_048;
 /**
- * A handover to the origin takes at least this many round trips to the edge: back to the edge, and from there to the
- * origin.
+ * For this long after a handover, the URL's next fill counts one extra visitor, and so waits longer for a connection.
  */
+const RECENT_MILLIS = 10_000;
+/** How many handed-over cache keys are remembered: enough for 200 handovers a second. */
+const RECENT_KEYS = 2_048;
+/** The least duration of a handover to the origin, in round trips between shard and edge. */
 const HANDOVER_ROUND_TRIPS = 2;
-/** While no connection becomes free, a file's fetch waits for this fraction of the time that a handover would take. */
+/**
+ * If the queue for connections stalls, a file's fetch is handed over after this fraction of a handover's expected
+ * duration.
+ */
 const STALLED_SHARE = 1 / 6;
 /**
- * A shard with this many flights does not fetch the files that it has handed over. That many flights to a distant
- * shield take about a second.
+ * After a handover, a shard fetches the file for its own cache only if it has fewer flights than this: about a second's
+ * work with a distant shield.
  */
 export const MAX_FLIGHTS_TO_CATCH_UP = 16;
 /** The rate limit for the fills with which a shard later stores the files that it has handed over. */
@@ -74,12 +76,12 @@ export type FetchPurpose = "own" | "for-later" | "fill" | "spare";
 export const offerOf = ({ takesOver, tier }: RequestContext): HandoverOffer | undefined =>
   takesOver?.from === tier ? takesOver : undefined;
 
-/** Content types whose files count as large if their length is unknown, as after a range. */
+/** Content types that are assumed to be large when the length is unknown. */
 const LARGE_TYPES = /^(?:video\/|audio\/|application\/(?:octet-stream|zip)$)/;
 
 /**
- * The extra visitors that a large file's fill counts as when it competes for a connection, because fetching the file
- * twice costs the origin as much as a crowd.
+ * How many visitors to add when ranking a fill for a connection. A large file counts as a crowd, because a handover
+ * would make the origin send it twice.
  */
 export function weightOf(expected: readonly ResponseOutline[]): number {
   const isLarge = ({ length, type = "" }: ResponseOutline): boolean =>
@@ -87,7 +89,10 @@ export function weightOf(expected: readonly ResponseOutline[]): number {
   return expected.some(isLarge) ? CROWD_QUEUE_TIMEOUT_MILLIS / VISITOR_QUEUE_TIMEOUT_MILLIS : 0;
 }
 
-/** The urgency of a fetch that `visitors` want. `offer`: the handover offer of its first request. */
+/**
+ * A fetch's priority and timeout in the queue for connections. `offer`: present if an edge can send the request
+ * instead.
+ */
 export function urgencyOf(
   purpose: FetchPurpose,
   visitors: number,
@@ -121,11 +126,14 @@ export function urgencyWith(
   };
 }
 
-/** Whether a visitor waits for this file, and the visitor's edge would take it over. */
+/** Whether a visitor requests a file, and the edge offers to fetch it if the shard lacks a connection. */
 const isVisitorsFile = (request: UpstreamRequest): boolean =>
   request.urgency?.().lendsSlot === true && wantedBy(request) === "file";
 
-/** The urgency for a connection to the shield. A lone visitor's file does not wait, if the region can fill it later. */
+/**
+ * A request's priority and timeout in the queue for shield connections. A file for one visitor is handed over
+ * immediately, if the shard can fetch it later.
+ */
 export function urgencyToShield(request: UpstreamRequest): UpstreamRequest["urgency"] {
   const { urgency, context, method, headers } = request;
   const isWholeSharedFill = context.fill !== undefined && method === "GET" && !headers.has("range");
@@ -152,7 +160,10 @@ export class OriginQueue {
     this.#movedAt = this.#now();
   }
 
-  /** The urgency of a request that joins the queue now. This only ever lengthens the request's own queue timeout. */
+  /**
+   * A request's priority and timeout in the queue for origin connections. A file's timeout is extended while waiting is
+   * likely to beat a handover.
+   */
   urgencyOf(request: UpstreamRequest): UpstreamRequest["urgency"] {
     const { urgency, context } = request;
     const edge = dataCentre(context.colo ?? "");
@@ -189,8 +200,8 @@ export async function responseUnder(slot: LentSlot, region: RegionId, now: () =>
 }
 
 /**
- * The cache keys whose requests a shard has just handed over. The visitors of a fast page rarely overlap, so without
- * this record each visitor would be handed over as the only one, and the page would never be stored.
+ * Remembers recently handed-over cache keys, so that their next fill waits longer for a connection. Otherwise a page
+ * whose visitors never overlap could be handed over every time, and never be stored.
  */
 export class RecentHandovers {
   readonly #times = new Map<number, EpochMillis>();
@@ -206,8 +217,8 @@ export class RecentHandovers {
 }
 
 /**
- * Limits the fills that follow handovers. A busy shard hands over many files that nobody requests again, and storing
- * them all would add a fifth to the bill. The shard's popular files are stored anyway, through `RecentHandovers`.
+ * Limits the fills that a shard sends to cache files after their handover. Many are never requested again, and storing
+ * all would raise the platform's bill by a fifth. Popular files get stored anyway, through `RecentHandovers`.
  */
 export class CatchUpAllowance {
   readonly #rate: Rate;
@@ -217,7 +228,7 @@ export class CatchUpAllowance {
     this.#rate = rate;
   }
 
-  /** Whether a fill may begin. If so, the fill counts against the allowance. */
+  /** Whether the rate limit allows another fill. If so, counts the fill. */
   take(now: EpochMillis): boolean {
     const { burst, intervalMillis } = this.#rate;
     const fullAt = Math.max(this.#fullAt, now) + intervalMillis;

@@ -18,8 +18,8 @@ import type { ReusePorts } from "../reuse-check.ts";
 export const HEAD_FILL_BYTES = 1 * MiB;
 
 /**
- * Whether a response is small enough to fetch for a HEAD. Rendered pages often have no length. A file without a length
- * may be an export of any size.
+ * Whether a response is small enough to fetch for a HEAD. Without a length, a page counts as small, but a file does
+ * not: it may be a huge export.
  */
 const isSmall = ({ status, type, length }: ResponseOutline): boolean =>
   length === undefined ? status !== 200 || type === "text/html" : Number(length) <= HEAD_FILL_BYTES;

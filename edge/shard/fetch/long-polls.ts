@@ -9,7 +9,7 @@ import { withoutContent } from "../../sharing/outline.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 
-/** The rate limit for reports. Slow searches look like long polls, and there may be many of them. */
+/** The rate limit for notifying other shards of long polls. Slow searches look like long polls, and may be frequent. */
 const LONG_POLL_REPORT_RATE = { burst: 10, perSecond: 1 } as const;
 
 export class LongPollReports {
@@ -22,7 +22,7 @@ export class LongPollReports {
     this.#now = now;
   }
 
-  /** Reports that the origin has held a request, and then sent a shared response with this outline. */
+  /** Notifies the region's other shards that this URL's path has cacheable long polls. */
   send({ whole, url }: ShardRequest, outline: ResponseOutline): void {
     const { ring, tell } = this.#others;
     if (whole.context.tier !== "shard" || !url.includes("?")) return;

@@ -39,7 +39,7 @@ const dated = (response: UpstreamResponse): StoreResponse => ({
   receivedAt: response.responseAt,
 });
 
-/** What a response shows about sharing its URL with visitors like the request's visitor. */
+/** Whether a response could be shared with other visitors who have the same traits. */
 export const shareabilityOfResponse = (
   { visitor, policy }: VisitorRequest,
   response: UpstreamResponse,
@@ -53,7 +53,7 @@ export function cacheable(visitor: VisitorInfo, outline: ResponseOutline): Obser
   return { kind: "cacheable", visitor, outline: { ...outline, isGuests: isGuest ? true : undefined } };
 }
 
-/** The observation for the response to a client's whole request. `isTransient`: see stored-errors.ts. */
+/** What the response to a whole request teaches about its URL's cacheability. `isTransient`: see stored-errors.ts. */
 export function ofOwnResponse(
   request: ShardRequest,
   upstream: UpstreamResponse,

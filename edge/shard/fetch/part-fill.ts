@@ -46,9 +46,8 @@ import { shareabilityOfResponse } from "./observations.ts";
 import { type PartWanted, partToFetch } from "./part-wanted.ts";
 
 /**
- * How long a file without a lifetime stays stored while the origin responds to its revalidations with 206 instead of
- * 304. If the file were dropped at once, an ETag that differs each time would make every second range fetch the whole
- * file.
+ * How long a file without a lifetime stays stored although its revalidations return 206 instead of 304, as with an
+ * ever-changing ETag. Dropping the file at once would make every second range request download it whole again.
  */
 export const UNCONFIRMED_MILLIS = 600_000;
 
@@ -139,7 +138,7 @@ function isResumption(headers: HeadersList): boolean {
   return headers.has("if-range") && specs?.length === 1 && specs[0]?.kind === "from";
 }
 
-/** Whether a 416 also holds for the range as the client wrote it. */
+/** Whether a 416 applies to the client's original range, and not only to the fill's widened range. */
 function refusesOwnRange(
   { part, request }: Fetch & { readonly part: PartWanted },
   { headers }: UpstreamResponse,
@@ -154,15 +153,16 @@ function refusesOwnRange(
 }
 
 /**
- * Whether a response is an error that one client's range may have caused, so that no other client may get it. That is
- * so in a client's own fill, and in a shared fill that is repeated with a client's range.
- * **Decided: the error of any other shared fill is shared.** Otherwise a failing origin would get a request from each
- * client that waits.
+ * Whether a response is an error to a fetch with one client's own `Range`. That range may be the cause, so no other
+ * client may get the error. **Decided: a shared fill's first attempt shares its error.** Otherwise a failing origin
+ * would get a request from each waiting client.
  */
 export const mayBeErrorOfRange = ({ part, flight, followsPart }: Fetch, { status }: UpstreamResponse): boolean =>
   status >= 400 && part?.kind === "verbatim" && (!flight.shared || followsPart === true);
 
-/** Whether the stored file stays, although its revalidation has brought a 206 (`UNCONFIRMED_MILLIS`). */
+/**
+ * Whether to keep the stored file although a 206 instead of a 304 suggests that it has changed (`UNCONFIRMED_MILLIS`).
+ */
 const leavesStored = ({ now }: FetchPorts, fetch: Fetch, response: UpstreamResponse): boolean =>
   fetch.part?.kind === "verbatim" &&
   fetch.confirm !== undefined &&
@@ -171,7 +171,7 @@ const leavesStored = ({ now }: FetchPorts, fetch: Fetch, response: UpstreamRespo
   response.meta?.personal !== true &&
   shareabilityOfResponse(fetch, response).kind === "shareable";
 
-/** Whether a response is private and will be discarded, because its visitor then sends their whole request. */
+/** Whether a fill's response is private, and will be discarded in favour of the visitor's whole request. */
 const isDropped = (fetch: Fetch, response: UpstreamResponse): boolean =>
   discardsPrivate(fetch) && shareabilityOfResponse(fetch, response).kind === "private";
 

@@ -26,8 +26,8 @@ export interface HowToFetch {
 }
 
 /**
- * Matches a well-formed `Range`. Other requests may join a revalidation, so one client's malformed range must not make
- * it fail.
+ * Matches a well-formed `Range`. Only such a range is sent with a revalidation, because a failure would affect every
+ * request that has joined.
  */
 const PLAIN_RANGE = /^bytes=\d{0,15}-\d{0,15}(, ?\d{0,15}-\d{0,15})*$/;
 
@@ -69,8 +69,8 @@ export function partToFetch({ method, headers }: TierRequest, forward: "key" | "
 }
 
 /**
- * The range that is sent with a revalidation, in case the file has changed (RFC 9110 section 13.2.2). A file without a
- * lifetime is revalidated for each request, so its revalidation carries the client's own range instead of a segment.
+ * The range to send with a revalidation, in case the file has changed (RFC 9110 section 13.2.2). Normally that is a
+ * segment. A file without a lifetime is revalidated for every request, and gets the client's own range.
  */
 function partIfChanged(request: TierRequest, { response, segments, part, body }: Entry): PartWanted | undefined {
   if (hasLifetime(response.freshness)) return segments && partToFetch(request, "key");

@@ -104,7 +104,10 @@ export async function runFetch(ports: FetchPorts, fetch: Fetch): Promise<FetchRe
 
 const wholeTarget = ({ context }: TierRequest): string => context.written ?? targetOfUrl(context.url);
 
-/** Adds the expected response to a fill's request, because the shield may not have seen what visitors got. */
+/**
+ * Adds the outline of a visitor's response to a fill's request, so that the shield can compare the fill's response with
+ * it.
+ */
 function withExpectation({ request, expects }: Fetch): TierRequest {
   const { context } = request;
   const like = expects?.outlines()[0];
@@ -162,9 +165,9 @@ function conclude(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): 
 }
 
 /**
- * Whether an error was made from all of one client's headers, and no other client has got an error. If the error has an
- * explicit lifetime, the origin has declared it valid for everybody. A 429 is about its sender even then (RFC 6585
- * section 4).
+ * Whether an error may be specific to one client, and so must not be stored. A 429 is (RFC 6585 section 4), unless
+ * `ttl.byStatus` lists it. With `forward: "all"`, so is a listed error without an explicit lifetime, until a second
+ * client gets one.
  */
 function isOneClientsError(
   ports: FetchPorts,

@@ -30,11 +30,14 @@ import { type PartWanted, partToFetch } from "./part-wanted.ts";
 export interface SentFor {
   /** Headers that select variants of this URL in addition to the route's own. */
   readonly selecting?: readonly string[];
-  /** The response is for the requesting client alone and is not stored: the origin is sent the whole request. */
+  /**
+   * Why the whole request is sent, and its response not stored. `whole`: the shard chose so, as for a scout. `vary`:
+   * `Vary` names a header that fills never send.
+   */
   readonly own?: "whole" | "vary" | undefined;
   /** Headers that the response varies by and that shared fills do not send. They are reported with the response. */
   readonly withheld?: readonly string[] | undefined;
-  /** The fill was already repeated once, to add headers that turned out to select a variant. */
+  /** The fill is a second attempt, with further headers that the first response's `Vary` named. */
   readonly isAgain?: true;
 }
 
@@ -51,7 +54,7 @@ export function sentFor({ route, request }: ShardRequest, vary: readonly string[
   return { selecting: learnable(route, vary) };
 }
 
-/** Removes the headers that no fill sends, so that the response is stored as the variant without them. */
+/** Returns the request without the headers that fills never send, so that they do not affect the stored variant. */
 export function withoutUnsent<Of extends Pick<ShardRequest, "request" | "route">>(shardRequest: Of): Of {
   const { request, route } = shardRequest;
   const keyed: string[] = [
@@ -87,8 +90,8 @@ export function withheldOf(
 }
 
 /**
- * The fill, to be repeated with the withheld headers. If the origin then names yet another header, the whole request is
- * sent.
+ * Returns a fill's next attempt, with the omitted headers that the response's `Vary` named. If fills may not send them,
+ * or this happens twice, the whole request is sent.
  */
 export function withWithheld<
   Of extends FetchQuestion & { readonly confirm: Entry | undefined; readonly part?: PartWanted | undefined },
@@ -126,9 +129,8 @@ export function ownByVary(
 }
 
 /**
- * A response's variant. It depends on the response's `Vary`, the headers that the fill sent, and the headers by which
- * the next tier selected the response. `hasUnlisted`: one of these is a header that fills never send, so the response
- * belongs to one client.
+ * Computes a response's variant from its `Vary`, the headers that the fill sent, and the shield's `selectedBy`.
+ * `hasUnlisted`: the variant depends on a header that fills never send, so the response is for one client.
  */
 export function selection(
   { store }: { readonly store: ShardStore },
@@ -147,7 +149,10 @@ export function selection(
   return { vary: names, variant: variantKey(names, request.headers), hasUnlisted };
 }
 
-/** Which requests may share an error. For an outage, only the headers that the origin has seen must match. */
+/**
+ * Describes the variant that a request must have to share an error. An outage affects all variants, so headers that the
+ * origin never received are then ignored.
+ */
 export function errorMadeFor(
   { route, request, selecting = [] }: FetchQuestion,
   { status, meta }: UpstreamResponse,
@@ -164,8 +169,8 @@ export function errorMadeFor(
 export const senderOf = ({ context }: TierRequest): string => context.client.address ?? "unknown";
 
 /**
- * The metadata that the tier below needs to store a response: which headers selected it, and which headers the origin
- * did not get.
+ * The metadata that the requesting shard or edge needs to store a response: which headers selected it, and which the
+ * origin did not get.
  */
 export function selectionMeta(
   { store }: { readonly store: ShardStore },

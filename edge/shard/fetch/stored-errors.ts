@@ -18,8 +18,8 @@ import type { ReusePorts } from "../reuse-check.ts";
 import type { HeldVariant } from "../store/shard-store.ts";
 
 /**
- * With `forward: "all"`, one client's headers may cause an error. So it counts as its URL's response only if two
- * clients get one within this time.
+ * With `forward: "all"`, one client's headers may cause an error. The error is cached only if two clients get errors
+ * within this time.
  */
 const CONFIRMED_WITHIN_MILLIS = 60_000;
 /** How many failing cache keys a shard remembers. A forgotten key costs one request. */
@@ -40,9 +40,8 @@ export function wouldReplaceByError(ports: Ports, query: StoreQuery, status: num
 }
 
 /**
- * Whether a stored page could still be served if the origin failed, and has been expired for less than `staleFor`. Only
- * the request's own variant counts, in any encoding: another variant, such as a fragment of the page, may rightly be
- * empty.
+ * Whether a stored page could replace an origin error, and expired less than `staleFor` ago. Only the request's own
+ * variant counts, in any encoding, because other variants may be quite different documents.
  */
 export function hasUsablePage(
   ports: Ports,
@@ -78,7 +77,10 @@ const goodEntries = ({ purgeState }: Ports, query: StoreQuery, variants: readonl
 export const isTransientError = (ports: Ports, query: StoreQuery, status: number): boolean =>
   isOriginError(status) && (!isListedError(status, query.policy) || wouldReplaceByError(ports, query, status));
 
-/** Whether a visitor's own error shows nothing about its URL, because other requests have got a page. */
+/**
+ * Whether `status` is an error although other requests for the URL have got a page. The error is then probably specific
+ * to one visitor.
+ */
 export function isUnlikeOthers(known: Known, status: number): boolean {
   const expected = expectedOf(known);
   const hasPage = known.fills.kind === "doubted" || (expected !== undefined && !isOriginError(expected.status));
@@ -89,7 +91,10 @@ export function isUnlikeOthers(known: Known, status: number): boolean {
 export class FailedClients {
   readonly #last = new Map<number, { readonly client: number; readonly at: EpochMillis }>();
 
-  /** Records a client's error, and returns whether another client has just got one too. */
+  /**
+   * Records that the origin sent a client an error for `key`. Returns "confirmed" if another client has just got one
+   * too.
+   */
   add(key: string, address: string, now: EpochMillis): "confirmed" | "only-client" {
     const [id, client] = [hash32(key), hash32(address)];
     const before = this.#last.get(id);

@@ -20,8 +20,8 @@ import { timeLeft } from "../../tier/lease.ts";
 type RegionDescription = Pick<SyncResponse, "ring" | "versions" | "changes">;
 
 /**
- * For how many hub ids the lists of changes are retained. A hub that loses its log gets a new id, but its old messages
- * may still arrive.
+ * For how many hub ids changed URLs are remembered. A hub that loses its log gets a new id, but messages under the old
+ * id may still arrive.
  */
 const HUB_LOGS = 4;
 
@@ -37,14 +37,14 @@ export class IsolatePurgeState {
   #versions: ActiveVersions = {};
   /** False until the hub has named the configuration's versions, or a shard has restored them. */
   knowsVersions = false;
-  /** The latest changes by hub id, and the id in the hub's last response. */
+  /** The latest list of changed URLs, by hub id. `#hub` is the current id. */
   readonly #changes = new Map<HubId, RegionChanges>();
   #hub: HubId | undefined;
   /** The latest list of unshielded URLs, by hub id. */
   readonly #unshielded = new Map<HubId, RegionChanges>();
   /**
-   * The builders of the list of recent purges that edges get. Each version of the configuration has one, because it
-   * spells purged URLs differently.
+   * Builds the list of recent purges for edges. One per configuration, because the routes decide how URLs are
+   * normalized.
    */
   readonly #writers = new WeakMap<Config["routes"], RecentPurgesWriter>();
   readonly #recentScopes: number | undefined;
@@ -53,15 +53,15 @@ export class IsolatePurgeState {
   leasedUntil: EpochMillis | undefined;
   /** When the provisional lease expires. Only routes that serve while cut off may use that lease. */
   #provisionalUntil: EpochMillis | undefined;
-  /** The length of the long leases that edges may get, and the end of the lease with which the hub permitted them. */
+  /** The hub's permission to give edges long leases: their `length`, and when the permission ends. */
   #permit: { readonly length: Millis; readonly until: EpochMillis } | undefined;
   /** When the hub last refused a lease or did not respond; undefined after it has granted a lease. */
   refusedAt: EpochMillis | undefined;
   /** When the hub was last overloaded. It then gets no requests for a while. */
   overloadedAt: EpochMillis | undefined;
-  /** Until when edges and other shards may still serve the responses that were sent to them. */
+  /** Until when edges and other shards may serve responses that this isolate has sent them. */
   #sentUntil = epochMillis(0);
-  /** Like `#sentUntil`, but only for responses that were sent before the latest purge arrived. */
+  /** Until when edges and other shards may serve responses that this isolate sent before the latest purge. */
   #olderUntil = epochMillis(0);
   /** Purges that this isolate has heard of but its hub could not supply, and since when. */
   #gap: { readonly heard: Vector; readonly since: EpochMillis } | undefined;
@@ -114,8 +114,8 @@ export class IsolatePurgeState {
   }
 
   /**
-   * Records that the hub permits long leases of `length`. The permit ends at `until`, with the lease from the same
-   * response.
+   * Records that the hub permits long leases of `length`. `until`: the end of that permission, and of the shard's own
+   * lease.
    */
   permitted(length: Millis, until: EpochMillis): void {
     this.#permit = { length, until };
@@ -154,14 +154,14 @@ export class IsolatePurgeState {
       setLatest(this.#unshielded, list.hub, list, HUB_LOGS);
   }
 
-  /** The recent purges, in the form for edges with this configuration. */
+  /** The list of recent purges for edges, with URLs normalized for `routes`. */
   recentUnder({ routes }: Config): RecentPurges {
     const writer = this.#writers.get(routes) ?? new RecentPurgesWriter(canonicalUrls(routes), this.#recentScopes);
     this.#writers.set(routes, writer);
     return writer.of(this.purges);
   }
 
-  /** Records that the tier below may serve a response until `until`. */
+  /** Records that an edge or shard has been sent a response that it may serve until `until`. */
   sent(until: EpochMillis): void {
     this.#sentUntil = epochMillis(Math.max(this.#sentUntil, until));
   }
@@ -215,8 +215,8 @@ export class IsolatePurgeState {
   }
 
   /**
-   * Records a provisional lease. It uses up the minute for which a route serves while cut off, and starts no new
-   * minute.
+   * Records a provisional lease. Unlike a real lease, it does not extend the time for which a cut-off shard may keep
+   * serving.
    */
   grantedProvisionally(requestedAt: EpochMillis, lease: Millis, now: EpochMillis): void {
     // mutant: a-minute-after-the-provisional, with $ this.leasedUntil = addMillis(requestedAt, millis(0));

@@ -58,19 +58,19 @@ export type CallHub = (
 /** The route for which a lease is needed. Without a route, a provisional lease does not count. */
 export type LeaseUse = Pick<Route, "whenCutOff"> | undefined;
 
-/** A use for which a provisional lease is enough. */
+/** Pass this in place of a route to accept a provisional lease too. */
 export const ANY_LEASE: LeaseUse = { whenCutOff: "serve" };
 
 export class PurgeState {
   readonly isolate: IsolatePurgeState;
   #syncing: Promise<void> | undefined;
-  /** The background request for a lease that is pending. */
+  /** The background call to the hub, after the hub has responded with "pending". */
   #pending: Promise<void> | undefined;
   /** The purges that the next request to the hub will name in `want`. */
   #wanted: Vector = EMPTY_VECTOR;
   /**
-   * When this shard last confirmed a change by an unsafe method before its shields had it. Initially the instance's
-   * start, because an earlier instance may just have done so.
+   * When this shard last applied a change that its shields may lack. Initially the instance's start, to cover earlier
+   * instances.
    */
   #changedAt: EpochMillis;
   readonly #callHub: CallHub;
@@ -91,7 +91,7 @@ export class PurgeState {
     return this.purges.vector;
   }
 
-  /** Uses the configuration's versions that a shard has stored, until the hub responds for the first time. */
+  /** Loads the active configuration versions from storage, unless the hub has already named them. */
   async restoreVersions(stored: () => Promise<ActiveVersions | undefined>): Promise<void> {
     const versions = this.isolate.knowsVersions ? undefined : await stored();
     if (versions !== undefined && !this.isolate.knowsVersions) this.isolate.useVersions(versions);
@@ -113,8 +113,8 @@ export class PurgeState {
   }
 
   /**
-   * Records that a response is sent now, and returns how long the tier below may use it: until the lease ends, or
-   * without a lease until `until`. The time is capped, because the next purge must wait that long.
+   * Records that a response is being sent, and returns how long its receiver may serve it. The lease sets that time, or
+   * else `until`. The time is capped, because a purge is complete only after it.
    */
   send(until: EpochMillis | undefined, route?: LeaseUse): Millis | undefined {
     const now = this.#now();
@@ -138,15 +138,14 @@ export class PurgeState {
     return millis(syncedAt === undefined ? Number.POSITIVE_INFINITY : this.#now() - syncedAt);
   }
 
-  /** Records that the shard confirms a change whose URLs the hub has listed as unshielded. */
+  /** Records that the shard has just applied a change that its shields may lack. */
   noteUnshieldedChange(): void {
     this.#changedAt = this.#now();
   }
 
   /**
-   * Whether the shields may have a response for this canonical URL from before a change that the region has confirmed.
-   * The hub sends its list of unshielded URLs only to isolates that have synced within a lease. So without a later
-   * sync, any URL may be on the list.
+   * Whether the shields may lack a change of this canonical URL. True for every URL if the shard's list of unshielded
+   * URLs may be outdated. The hub updates that list only for one lease period after a sync.
    */
   isUnshielded(url: string): boolean {
     const { syncedAt, unshielded } = this.isolate;
@@ -195,7 +194,7 @@ export class PurgeState {
     return this.#stateFor(route);
   }
 
-  /** Whether a route has no lease, but a pending lease is worth waiting for. */
+  /** Whether the shard has no lease that `route` accepts, but expects one from the hub soon. */
   isPending(route: LeaseUse): boolean {
     return this.#pending !== undefined && this.leaseLeftFor(route) === 0 && !this.#wasRefusedLately;
   }
@@ -215,7 +214,9 @@ export class PurgeState {
     return gap ? "gap" : "whole";
   }
 
-  /** All purges heard of, joined with those that a caller knows: the stamp of a fetch that begins now. */
+  /**
+   * Returns the stamp for a fetch that begins now: the union of `vector` and all purges that this isolate has heard of.
+   */
   joined(vector: Vector): Vector {
     return join(this.purges.heard, vector);
   }
@@ -240,8 +241,8 @@ export class PurgeState {
   }
 
   /**
-   * Sends one request to the hub for all callers. Callers that need further purges share the next request. Any client
-   * can require purges that do not exist, and a request for each would keep the other callers waiting.
+   * Requests a lease from the hub, in one call for all concurrent callers. Purges in `want` are batched into the next
+   * call. Clients can demand purges that do not exist, so separate calls could delay everybody.
    */
   async #renew(want: Vector | undefined): Promise<void> {
     if (this.#isHubOverloaded || (want === undefined && this.#pending !== undefined)) return;
@@ -300,8 +301,8 @@ export class PurgeState {
   }
 
   /**
-   * Handles a "pending" response. The real lease is requested even under a provisional lease, because only a real lease
-   * allows a minute of serving while cut off.
+   * Handles the hub's "pending" response, and requests the real lease in the background. A provisional lease is not
+   * enough, because it does not let the shard keep serving when cut off.
    */
   #takePending({ provisionalMillis }: NonNullable<SyncResponse["pending"]>, requestedAt: EpochMillis): void {
     if (provisionalMillis !== undefined) this.isolate.grantedProvisionally(requestedAt, provisionalMillis, this.#now());

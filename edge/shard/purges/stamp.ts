@@ -17,8 +17,8 @@ import { coversAll, join, type Vector } from "../../../control-plane/purge/vecto
 import type { RequestContext } from "../../tier/wire.ts";
 
 /**
- * Raises `seen` for a cache that will store the response. A soft-purged response keeps its stamp, to be stale in that
- * cache too.
+ * Returns the stamp for a cache that will store the response: `seen`, plus the purges in that cache's `vector`. If a
+ * purge matches, `seen` is unchanged, so that the purge applies there too.
  */
 export function stampFor(
   { tier, askedAs, vector }: Pick<RequestContext, "tier" | "askedAs" | "vector">,

@@ -8,10 +8,13 @@ import { addMillis, between, type EpochMillis, millis } from "../../../config/ru
 import { SHARD_LIMITS } from "../../limits.ts";
 
 /**
- * The maximum number of keys that are counted in one sampling window. A hot key is among the first keys to be sampled.
+ * How many keys are counted in one sampling window. Further keys are ignored, since a hot key would have appeared
+ * early.
  */
 const HOT_KEYS_COUNTED = 256;
-/** A hot key is spread over more shards until it adds at most a sixteenth to each shard's other requests. */
+/**
+ * A hot key is spread over more shards until each shard gets at most one request for it per this many other requests.
+ */
 const HOT_KEY_PART = 16;
 /** The maximum number of other shards that also serve a hot key. */
 const HOT_KEY_REPLICAS = 63;

@@ -60,9 +60,8 @@ export const detailsOf = ({
 const MADE_OF = { stored: "other-coding", dropped: "dropped-at-origin" } as const;
 
 /**
- * The outcome of a fetch: its response is stored and released, or passed on for the reason `whyNotStored`. A response
- * that was built from a stored response counts as a hit, because no request was forwarded (RFC 9211 section 2.1). A
- * response that was built from another request's fill counts as collapsed.
+ * Describes a fetch for `Cache-Status`. `whyNotStored` is absent if the response is stored. A response that was made
+ * from the cache, such as from another encoding, counts as a hit (RFC 9211 section 2.1).
  */
 export function forwarded(why: ForwardReason, response: UpstreamResponse, whyNotStored?: string): Outcome {
   if (response.madeOf === "stored" || response.madeOf === "dropped") {

@@ -14,7 +14,7 @@ export interface MissInfo {
   readonly needs: FlightKind | undefined;
   /** Whether the URL varies by a header that the request has, and that fills never send. */
   readonly hasUnlistedHeader: boolean;
-  /** Whether a fill would fetch much more than the requested range, although nobody could use the rest. */
+  /** Whether to fetch only the requested range, because the rest of the file could not be stored or reused. */
   readonly wantsOnlyItsRange: boolean;
 }
 

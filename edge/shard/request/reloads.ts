@@ -13,19 +13,19 @@ import type { ReuseCheck } from "../reuse-check.ts";
 import { type ShardRequest, timeLeft } from "./shard-request.ts";
 
 /**
- * Reloads revalidate a fresh response at most once in this time. Reloads in between wait. The time is short, because
- * pip may have to wait like that for every page.
+ * The minimum interval between revalidations that `no-cache` requests force on a fresh response. Short, because some
+ * clients, such as pip, send only such requests.
  */
 export const RELOAD_PAUSE_MILLIS = 100;
-/** For how many keys a shard remembers the last reload. The next reload of a forgotten key does not wait. */
+/** How many keys are tracked to space out their `no-cache` requests. A forgotten key is revalidated immediately. */
 const RELOADED_KEYS = 1_024;
 
 /** A key's latest round: the reloads that share one revalidation. */
 interface Round {
   beganAt: EpochMillis;
-  /** How many of the round's requests have no response yet. */
+  /** How many requests still wait for this revalidation. */
   pending: number;
-  /** Resolves when the next round begins; absent until a request waits for that round. */
+  /** Resolves when the key's next revalidation may begin. Absent until a request waits for that. */
   next?: Promise<EpochMillis> | undefined;
   onResponded?: (() => void) | undefined;
 }
@@ -58,7 +58,10 @@ export class Reloads {
     this.#ports = ports;
   }
 
-  /** Calls `respond` when the request's round begins, or when its time is up or its client has left. */
+  /**
+   * Delays a `no-cache` request until its key's next shared revalidation may begin, and then calls `respond`. The delay
+   * also ends on timeout or disconnection.
+   */
   async inRound<Result>(
     shardRequest: ShardRequest,
     of: ReloadOf,
@@ -88,8 +91,8 @@ export class Reloads {
   }
 
   /**
-   * Starts the next round after the pause. The current round must end first, or new requests would join its
-   * revalidation.
+   * Resolves when a key's next revalidation may begin: after `pause`, and after the current revalidation, which later
+   * requests must not join.
    */
   async #next(round: Round, pause: number): Promise<EpochMillis> {
     const { now, after } = this.#ports;

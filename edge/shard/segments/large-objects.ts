@@ -79,7 +79,10 @@ export class LargeObjects {
     return { segments, arrivingUpTo, details: { ttl, ...detailsOf(shardRequest) } };
   }
 
-  /** Whether a shield ignores a range of a large unsegmented object. A 206 would suggest that the origin has ranges. */
+  /**
+   * Whether a shield sends a large unsegmented object whole, despite `Range`. After a 206, the requesting shard would
+   * try to fetch segments.
+   */
   sendsWholeObject({ request }: ShardRequest, entry: Entry, body: Body): boolean {
     return request.context.tier === "shield" && (lengthOf(body) ?? 0) > WHOLE_BYTES && entry.part === undefined;
   }
@@ -97,7 +100,7 @@ export class LargeObjects {
     return isRefused ? { kind: "failed", failure: FAILURES.cutOff } : { kind: "replaced" };
   }
 
-  /** Which of these segments of an object are stored here; `segment` is any of them. */
+  /** Returns the `indexes` whose segments this shard stores. `segment` only identifies the object. */
   storedAmong(request: ObjectRequest, segment: SegmentRequest, indexes: readonly number[]): readonly number[] {
     const any = wantedOf(request, segment);
     return indexes.filter((index) => this.#store.has(withIndex(any, index)));

@@ -155,7 +155,10 @@ export class SegmentOwner {
     return (await this.#fetchFromManifestShard(wanted, vector, "any")) ?? SEGMENT_FAILURES.unavailable;
   }
 
-  /** Requests a segment from the shard that has the manifest; undefined if that shard has no body with this segment. */
+  /**
+   * Requests a segment from the manifest's shard, which may be downloading the whole object. Undefined if that shard
+   * cannot supply the segment.
+   */
   async #fetchFromManifestShard(
     wanted: WantedSegment,
     vector: Vector,
@@ -180,7 +183,10 @@ const isOriginsRefusal = (result: ComingSegment | NoSegment): boolean =>
 const isUsable = (wanted: WantedSegment, response: UpstreamResponse): boolean =>
   isSegment(response, wanted.segment) && mayBeStored(wanted, response);
 
-/** Why a response is not the requested segment. An origin's error says nothing about the version. */
+/**
+ * Classifies a result that is not the requested segment: an error is a failure, and anything else means that the file
+ * was replaced.
+ */
 function refusalOf(result: UpstreamResult): NoSegment {
   if (result.kind === "failure") return { kind: "failed", failure: result };
   discard(result.body);

@@ -27,7 +27,7 @@ import { type NoSegment, type SegmentResult, type Stamp, segmentEntry } from "./
 import type { SegmentStore } from "./segment-store.ts";
 import { mayBeStored, type SegmentPorts, type WantedSegment, withIndex } from "./wanted-segment.ts";
 
-/** For this many large objects, a shard remembers by hash how their segments arrive. */
+/** For how many large objects a shard remembers hints, such as that the origin ignores ranges. */
 const REMEMBERED_OBJECTS = 1_024;
 /**
  * How many segments a download in progress may pass to reach a requested one. A segment further ahead is fetched as a
@@ -35,15 +35,13 @@ const REMEMBERED_OBJECTS = 1_024;
  */
 const SKIPPED_SEGMENTS = 8;
 /**
- * How long a download waits for a reader if the origin ignores ranges: a new download would start at the first byte.
+ * How long an idle download stays open if the origin ignores ranges. Long, because a new download would start at the
+ * first byte.
  */
 export const UNRANGED_LINGERS_MILLIS = 60_000;
-/** The shorter wait for a reader while more than `LINGERING_BODIES` bodies are open. */
+/** How long an idle download stays open while the shard has more than `LINGERING_BODIES` downloads. */
 const CROWDED_LINGERS_MILLIS = 2_000;
-/**
- * How many downloads may be open in one shard before their wait for a reader is shortened. Each occupies an origin
- * connection.
- */
+/** Above this many open downloads, a shard closes idle ones sooner. Each occupies an origin connection. */
 const LINGERING_BODIES = 64;
 
 /** A body being received, and the bytes of the object that it covers. */
@@ -58,7 +56,7 @@ interface StampedBody {
   readonly stamp: Stamp;
 }
 
-/** A download in progress at the next tier, which extends to the segment `last`. */
+/** A download in progress at the shield. `last`: the index of its last segment. */
 interface BodyAbove {
   readonly last: number;
   readonly until: EpochMillis;
@@ -117,7 +115,10 @@ export class StreamingBodies {
     return lasts.length === 0 ? undefined : Math.max(...lasts);
   }
 
-  /** Serves a segment to its owner, from this shard's store or from a download. Otherwise the segment is "absent". */
+  /**
+   * Supplies a segment that another shard wants to cache, from this shard's store or its download of the whole object.
+   * Otherwise returns "absent".
+   */
   async serve(wanted: WantedSegment): Promise<SegmentResult> {
     if (wanted.segment.fromWhole === "any") this.markUnranged(wanted);
     for (;;) {
@@ -143,7 +144,7 @@ export class StreamingBodies {
     return millis(this.#isUnranged(wanted) ? UNRANGED_LINGERS_MILLIS : SHARD_LIMITS.bodyLingersMillis);
   }
 
-  /** The object's bodies that no purge has invalidated. Later responses must not contain older bytes. */
+  /** The object's open downloads, except those that a hard purge has invalidated. */
   #current({ setId, target }: WantedSegment): readonly StampedBody[] {
     const { purges } = this.#ports.purgeState;
     const own = [...this.#bodies].filter(([, id]) => id === setId).map(([stamped]) => stamped);
@@ -151,7 +152,8 @@ export class StreamingBodies {
   }
 
   /**
-   * Reads a segment from the body that is nearest to it. If that body is far away, a range is better, where possible.
+   * Reads a segment from the open download that will reach it first. Undefined if none is close enough to beat a range
+   * request.
    */
   #fromNearest(wanted: WantedSegment): SegmentResult | undefined {
     let nearest: StampedBody | undefined;
@@ -174,7 +176,7 @@ export class StreamingBodies {
     };
   }
 
-  /** Requests the object from this segment on, or the whole object if the response does not include the segment. */
+  /** Starts a download at this segment. If the origin does not supply that range, tries again for the whole object. */
   async #request(wanted: WantedSegment): Promise<SegmentResult> {
     const { segment, route } = wanted;
     const { first, last } = rangeOf(segment, segment.index);
@@ -251,15 +253,17 @@ export class StreamingBody {
   }
 
   /**
-   * How many segments the body must pass to reach segment `index`; undefined if it cannot provide that segment from its
-   * first byte.
+   * How many segments this download must read before segment `index`. Undefined if it cannot supply that segment whole.
    */
   distanceTo(index: number): number | undefined {
     if (this.#hasEnded || index < this.#position || index > this.last) return undefined;
     return this.#buffers.get(index)?.joinable === false ? undefined : index - this.#position;
   }
 
-  /** Reads a segment for which `distanceTo` is defined. The body advances to that segment at full speed. */
+  /**
+   * Reads segment `index`, for which `distanceTo` must be defined. Earlier segments are downloaded without waiting for
+   * their readers.
+   */
   segment(index: number): ByteSource {
     const source = this.#bufferOf(index).read();
     this.#requested.add(index);
@@ -328,7 +332,7 @@ export class StreamingBody {
     return [...this.#buffers].some(([at, buffer]) => at > index && buffer.isAwaited);
   }
 
-  /** Waits until a segment is requested; false if none is. */
+  /** Waits until a segment is requested. Returns false after the timeout `lingerFor`. */
   async #isWanted(): Promise<boolean> {
     if (this.#requested.size > 0) return true;
     const woken = Promise.withResolvers<void>();
@@ -340,7 +344,7 @@ export class StreamingBody {
   }
 }
 
-/** Reads at most the requested number of bytes from a source. Both functions reject if the source ends first. */
+/** Wraps a source with `upTo`, which reads at most `max` bytes, and `skip`. Both reject at the source's end. */
 function takeFrom(source: ByteSource) {
   let held: Uint8Array | undefined;
   const upTo = async (max: number): Promise<Uint8Array> => {

@@ -11,7 +11,7 @@ import type { Vector } from "../../../control-plane/purge/vector.ts";
 import type { ObjectVersion } from "../../tier/wire.ts";
 import type { SegmentPorts } from "./wanted-segment.ts";
 
-/** How long a replaced version is remembered, and how long ranges bypass the cache after a second replacement. */
+/** If a large file's ETag changes twice within this time, its range requests bypass the cache for this long. */
 export const UNSTEADY_MILLIS = 3_600_000;
 /**
  * How many replaced objects a shard remembers, by the hash of their URL. A wrong or missing record never mixes
@@ -22,10 +22,10 @@ const REPLACED_OBJECTS = 1_024;
 interface Replacement {
   readonly total: number;
   readonly until: EpochMillis;
-  /** The purges that were known at the replacement. A later purge of the URL discards this record. */
+  /** The purges known when the file's ETag changed. A later purge of the URL discards this record. */
   readonly seen: Vector;
   readonly isRepeated: boolean;
-  /** The hash of the entity tag of the latest manifest that has been released since the replacement. */
+  /** The hash of the latest ETag served since the file changed. */
   next?: number;
 }
 

@@ -31,7 +31,7 @@ export interface SegmentPorts {
   readonly mayStore?: (url: string) => boolean;
 }
 
-/** A request for the object or for one of its segments, or the fill that fetches it. */
+/** Any request that concerns a large object: for the whole, for a segment, or a fill. */
 export type ObjectRequest = Pick<ShardRequest, keyof CacheKey | "request" | "route" | "personal" | "visitor">;
 
 export interface WantedSegment extends CacheKey {
@@ -40,7 +40,7 @@ export interface WantedSegment extends CacheKey {
   readonly visitor: VisitorInfo;
   readonly segment: SegmentRequest;
   readonly id: string;
-  /** The key that all segments of this version share. */
+  /** The key that all segments of one file with one ETag share. */
   readonly setId: string;
   readonly target: PurgeTarget;
 }

@@ -285,9 +285,8 @@ export class Negotiation {
   }
 
   /**
-   * Whether a fetch is too old to be joined. Without a lease, a purge may be unknown, so only a fetch younger than a
-   * lease can be joined. Requests that have already joined remain: a quiet shard's lease expires during every slow
-   * fetch, and is renewed before the response is sent.
+   * Whether a fetch is too old to join. A shard without a lease may have missed purges, so the fetch must then be
+   * younger than `leaseMillis`. Requests that have joined stay, since the lease is renewed before they are served.
    */
   #isTooOld({ requestedAt }: EncodingInFlight): boolean {
     const { purgeState, now } = this.#ports;
@@ -357,7 +356,7 @@ function joined({ buffer, madeFor: _checked, ...plain }: Shared): Plain {
   return { ...plain, body: { kind: "stream", length: lengthOf(plain.body), open: () => reader } };
 }
 
-/** The variant of a plain response, which is the same for all encodings. */
+/** The variant of an uncompressed response, ignoring Accept-Encoding. */
 function madeFor({ request, route }: EncodingRequest, { headers }: UpstreamResponse): MadeFor {
   const named = varyOf(headers);
   const vary = selectingNames(route, {
@@ -374,7 +373,7 @@ function isWithheld({ request, route, key, personal }: EncodingRequest, response
   return learned.length > 0 || unlisted.length > 0;
 }
 
-/** Whether the cache will store the response, so that it is encoded only once. */
+/** Whether the cache will store the response. Only stored responses are worth compressing. */
 function willBeStored(
   { request, url, policy, personal, visitor }: EncodingRequest,
   upstream: UpstreamResponse,

@@ -112,8 +112,8 @@ export class ShieldClient {
   }
 
   /**
-   * The health record that a fetch updates. Warming updates none: only requests start probes, so a quiet region would
-   * avoid the shield long after a failure.
+   * The record in which a fetch notes shield failures. Warming gets a throwaway record: a region without visitors sends
+   * no probes, and would not notice the shield's recovery.
    */
   #healthFor({ context }: UpstreamRequest): RegionHealth {
     return context.isWarming ? new RegionHealth() : this.#health;
@@ -134,8 +134,8 @@ export class ShieldClient {
   }
 
   /**
-   * Fetches from a shield once a connection is free. If no connection becomes free, the edge is sent to the shield's
-   * region and not to the origin, because the connections may all be waiting for the origin's `maxConcurrent`.
+   * Fetches from a shield once a connection is free. If none becomes free, the edge is told to call the shield itself.
+   * Sending it to the origin would bypass the origin's `maxConcurrent`.
    */
   async #connect(to: ShardId, request: UpstreamRequest): Promise<CallResult<UpstreamResult>> {
     const { connections, now } = this.#ports;
@@ -193,8 +193,8 @@ export class ShieldClient {
 }
 
 /**
- * The handover that a shard offers to its shield. A fetch that would not wait for a connection at its own shard does
- * not wait for one at the shield either.
+ * Tells the shield that it may hand this request back if it has no free connection. Undefined if the request must wait
+ * for one.
  */
 function offerFor({ urgency }: UpstreamRequest): HandoverOffer | undefined {
   const { queueTimeout, visitors = 0, lendsSlot: takesSlot = false } = urgency?.() ?? {};
