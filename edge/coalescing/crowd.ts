@@ -12,8 +12,8 @@ import type { SharedResponse } from "./likeness.ts";
 import type { Waiting, WaitingList } from "./waiting-list.ts";
 
 /**
- * The effects that a request needs to wait as a follower, or to fetch as a leader. They all belong to that request's
- * own invocation.
+ * The effects that a coalesced request needs to fetch or to wait. They all belong to that request's own Worker
+ * invocation.
  */
 export interface CrowdPorts {
   readonly after: After;
@@ -39,8 +39,8 @@ export interface Member extends Waiting {
 }
 
 /**
- * What a leader reports to a follower: a response to take, a copy to look for ("copied"), or the names of the headers
- * that select variants.
+ * What a fetching request tells an equal, waiting request: a response to take, that a copy exists ("copied"), or the
+ * headers that select variants.
  */
 export type CrowdEvent = SharedResponse | "copied" | { readonly names: readonly string[] };
 
@@ -58,22 +58,22 @@ export interface Crowd {
   lateLeaders: number;
   /** The body of the crowd's last response could not be read whole. */
   isStreaming: boolean;
-  /** When a leader last got a response that a purge had overtaken. */
+  /** When the crowd last fetched a response that a purge had overtaken. */
   overtakenAt?: EpochMillis;
 }
 
 /** The state that an isolate's crowds share, and that outlasts each crowd. */
 export interface CrowdMemory {
   readonly now: () => EpochMillis;
-  /** How many leaders a crowd was allowed at once, if more than usual. Indexed by the hash of the crowd's key. */
+  /** How many concurrent fetches a crowd may have, if not the usual number. Indexed by the hash of the crowd's key. */
   readonly widths: Map<number, number>;
   /** The names of the headers that select a cache key's variants. Indexed by the hash of the cache key. */
   readonly names: Map<number, readonly string[]>;
-  /** How many members the isolate's crowds have had in total. */
+  /** How many requests have joined any crowd in this isolate. */
   requests: number;
 }
 
-/** How many leaders a crowd may have at once, until a response shows that it needs another number. */
+/** How many of a crowd's requests may fetch at once by default. The others wait. */
 export const usualWidth = ({ hasCopies }: Member): number => (hasCopies ? 1 : EDGE_LIMITS.leadersOfHits);
 
 /**

@@ -30,21 +30,21 @@ import { WaitingList } from "./waiting-list.ts";
  */
 export const FOLLOWER_BYTES = 4 * KiB;
 /**
- * Followers must leave this much of the flights' memory free for fills and bodies. A request that would take some of
- * this reserve gets 503.
+ * Waiting requests must leave this much memory free for fills and bodies. A request that would use this reserve gets
+ * 503.
  */
 export const LEFT_BY_FOLLOWERS_BYTES = 6 * MiB;
 
-/** A member's next step after it has joined its crowd. */
+/** What a request does after it has joined a crowd of equal requests. */
 export type Joined =
   /**
-   * The member fetches from the region: for its crowd if `leader` is set, otherwise only for itself. If the member has
-   * waited, a copy may exist by now.
+   * The request fetches from the region: for the whole crowd if `leader` is set, otherwise only for itself. After a
+   * wait, a copy may exist.
    */
   | { readonly kind: "lead"; readonly leader: Leader | undefined; readonly hasWaited: boolean }
-  /** The member takes a leader's response. */
+  /** The request takes the response that an equal request has fetched. */
   | { readonly kind: "take"; readonly reply: RegionsReply }
-  /** The member looks for a copy, and joins again if there is none. */
+  /** The request looks for a copy, and rejoins its crowd if there is none. */
   | { readonly kind: "look" }
   /** The member fails: its client has disconnected, its deadline has passed, or there is no memory for it to wait. */
   | { readonly kind: "gone"; readonly failure: RegionFailure };
@@ -81,8 +81,8 @@ export class Crowds {
   }
 
   /**
-   * Makes the member a leader of its crowd. If the crowd has enough leaders, waits for a vacancy or for a leader's
-   * event.
+   * Adds a request to its crowd. The request may fetch immediately, unless enough equal requests are fetching; then it
+   * waits.
    */
   join(member: Member, ports: CrowdPorts): Joined | Promise<Joined> {
     const crowd = this.#crowdOf(member);

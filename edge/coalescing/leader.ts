@@ -38,19 +38,18 @@ import { arrivedInTime, releasableUntil, type SharedResponse } from "./likeness.
 import type { Slot } from "./waiting-list.ts";
 
 /**
- * How many leaders a crowd may have if each request needs its own response. This is an eighth of the requests that a
- * shard has memory for.
+ * How many equal requests may fetch at once if their responses cannot be shared. An eighth of the requests that a shard
+ * has memory for.
  */
 export const LEADERS_OF_OWN = 256;
 /**
- * A sole leader with this many followers is never refused as excess load. In an overload every popular page has a few
- * followers. With a lower threshold nothing would be refused, and the shard's queue would grow until all its responses
- * are late.
+ * A crowd's only fetch is exempt from load shedding if this many requests wait for it. In an overload, a lower
+ * threshold would exempt every popular page, and the shard's queue would keep growing.
  */
 export const UNREFUSED_FOLLOWERS = 16;
 /**
- * How long a request remains its crowd's leader after its client has disconnected. The platform terminates that leader
- * after 30 s, so a successor must be waiting for the response by then.
+ * How long a request keeps fetching for its crowd after its client has disconnected. Another request must take over
+ * before the platform terminates this one, at 30 s.
  */
 export const LEADS_WITHOUT_CLIENT_MILLIS = 20_000;
 /** The longest list of header names, in characters, that an edge remembers as selecting the variants of one URL. */
@@ -63,7 +62,7 @@ const SHARED_BODY_BYTES = 2 * MiB;
  */
 const STORED_BODY_MILLIS = 400;
 export const ARRIVING_BODY_MILLIS = 50;
-/** How long a request still counts as a leader while it streams a body that is too slow or too long to share. */
+/** How long a request that streams an unshareable body still counts against its crowd's limit on concurrent fetches. */
 export const STREAM_KEEPS_SLOT_MILLIS = 1_000;
 /**
  * For how many objects an isolate remembers, by hash, the number of leaders that they need and the headers that they
@@ -83,7 +82,7 @@ export class Leader {
   readonly #ports: CrowdPorts;
   readonly #client: CancelSignal | undefined;
   readonly #ended = Promise.withResolvers<void>();
-  /** Members with a `number` up to this one had arrived before the leader last sent its request. */
+  /** The sequence number of the last request that arrived before this fetch was sent. */
   #sentAfter = 0;
   /** Accounts for the memory of the body that `gather` has read, while that body is passed on. */
   #reservation: Reservation<unknown> | undefined;
@@ -103,23 +102,20 @@ export class Leader {
     ports.waitUntil(this.#ended.promise);
   }
 
-  /**
-   * Whether this leader makes the only request for many clients. A sender must not refuse such a request as excess
-   * load.
-   */
+  /** Whether this is the only fetch for many waiting clients, and so exempt from load shedding. */
   get isForAll(): boolean {
     const { followers, leaders } = this.#crowd.waitingList;
     return followers >= UNREFUSED_FOLLOWERS && leaders === 1;
   }
 
-  /** How many requests want this leader's response: the followers and the leader itself. */
+  /** How many requests want this fetch's response, including the request that fetches. */
   get visitors(): number {
     return 1 + this.#crowd.waitingList.followers;
   }
 
   /**
-   * How long this leader has waited, if it waited for a response that a purge had overtaken. The leader's own fetch is
-   * then a repetition.
+   * How long this request has waited, if a purge overtook the crowd's previous fetch during the wait. Otherwise
+   * undefined.
    */
   get waitedFor(): Millis | undefined {
     const { arrivedAt } = this.#member;
@@ -172,8 +168,8 @@ export class Leader {
   }
 
   /**
-   * Whether the leader should wait like a follower instead of failing. The arrival of a crowd can stall an isolate, and
-   * the leader must not be the only client that gets an error from that stall.
+   * Whether this request should rejoin the waiting list after a timeout or overload, instead of failing. A crowd's
+   * arrival can stall the isolate, and one client should not pay for that alone.
    */
   shouldWait(reply: RegionsReply): boolean {
     return isFromLoad(reply) && this.#crowd.waitingList.followers > 0 && !this.#client?.aborted;
@@ -287,10 +283,7 @@ export class Leader {
     else setLatest(widths, crowd.hash, width, CROWD_HINTS);
   }
 
-  /**
-   * Whether a response is one client's own only because its request was a whole request or got no connection. In both
-   * cases a fill follows.
-   */
+  /** Whether a fill will follow this unshared response, because its request was a scout or was handed over. */
   #isScouts({ kind, isOwn, response }: Replied): boolean {
     if (response.meta?.handover !== undefined) return true;
     const isPlain = isOwn && kind !== "referral" && response.meta?.withheld === undefined;

@@ -34,7 +34,7 @@ export interface SharedResponse {
   readonly response: UpstreamResponse & { readonly meta: ResponseMeta };
   readonly region: RegionId;
   readonly grant: ShareGrant;
-  /** The variant of the request that received the response, as selected by the headers in `grant.vary`. */
+  /** The variant for which `response` was fetched: that request's values of the headers in `grant.vary`. */
   readonly variant: string;
 }
 
@@ -42,9 +42,9 @@ const CONDITIONS = ["range", "if-range", "if-match", "if-none-match", "if-modifi
 const WITH_DIRECTIVES = [...CONDITIONS, "cache-control", "pragma"];
 
 /**
- * Returns a request's question: all that coalesced requests must have in common besides their cache key and variant.
- * Undefined if the request must not wait for another. Either its response is for it alone, or it has passed through
- * Meridian before (RFC 8586) and may be a part of the fetch that it would wait for.
+ * Returns a string that must be equal for two requests to be coalesced, besides their cache key and variant. Undefined
+ * if the request needs a private response. Also undefined for a request that has looped through Meridian (RFC 8586),
+ * which could wait for itself.
  */
 export function questionOf(request: CopyRequest): string | undefined {
   const { admitted, method, headers, upload, sharing, replaced } = request.serving;
@@ -67,8 +67,8 @@ export function questionOf(request: CopyRequest): string | undefined {
 }
 
 /**
- * Whether a request certainly arrived while the shard would still have sent it the same response. A later request may
- * follow a change by an unsafe method, which the response does not reflect.
+ * Whether a waiting request arrived early enough to take another request's response. A later arrival may follow a POST
+ * or the like that the response does not reflect.
  */
 export const arrivedInTime = ({ response, grant }: SharedResponse, arrivedAt: EpochMillis): boolean =>
   arrivedAt - response.requestAt < Math.floor(grant.joinableFor * SLOWEST_CLOCK) - 1;
@@ -82,7 +82,7 @@ export const releasableUntil = ({
 }: Pick<SharedResponse, "response">): EpochMillis =>
   epochMillis(meta.validFor === undefined ? responseAt + SHARD_LIMITS.sentValidMillis : requestAt + meta.validFor);
 
-/** Whether a request that equals its crowd's leader may take the shared response now, or why not. */
+/** Whether a waiting request may take the response that an equal request has fetched, or why not. */
 export function mayTake(
   shared: SharedResponse,
   request: CopyRequest,

@@ -13,7 +13,7 @@ import type { Hold } from "../body/flight-memory.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 
 /**
- * A leader's right to fetch lapses after this time. The leader has then missed two renewals, and counts as terminated.
+ * A fetching request must keep confirming that it is alive. After this much silence, a waiting request may replace it.
  */
 export const SLOT_LAPSES_MILLIS = 3_000;
 /** How many followers are woken before the isolate does other work. Serving that many takes about 50 ms. */
@@ -22,10 +22,7 @@ export const CALLED_TOGETHER = 256;
 /** A leader's right to fetch from the region. */
 export interface Slot {
   lapsesAt: EpochMillis;
-  /**
-   * Set once the leader's own client has left. The waiting list calls this function when the last follower has left
-   * too.
-   */
+  /** Called when the last waiting request leaves. Set only after the fetching request's own client has left. */
   onUnwanted?: () => void;
 }
 
@@ -46,7 +43,7 @@ export interface Waiting {
 }
 
 export class WaitingList<Follower extends Waiting, ListEvent> {
-  /** How many leaders may fetch at once. */
+  /** How many requests may fetch at once. The others wait. */
   width: number;
   readonly #now: () => EpochMillis;
   readonly #hold: Hold;
@@ -70,7 +67,7 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
     return this.#followers.size;
   }
 
-  /** Admits a request as a leader; undefined if there are enough leaders. */
+  /** Gives a request the right to fetch. Undefined if `width` requests are fetching already. */
   enter(): Slot | undefined {
     if (this.#slots.size >= this.width) this.#dropLapsed();
     if (this.#slots.size >= this.width) return undefined;
@@ -135,9 +132,8 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
   }
 
   /**
-   * Wakes the current followers for which `eventFor` returns an event, in batches. Between batches the isolate does its
-   * other work, and a response that has expired meanwhile is offered to no further followers. `after` must belong to
-   * the leader's invocation.
+   * Wakes each waiting request for which `eventFor` returns an event. Pauses between batches, so that the isolate can
+   * do other work. `after` must belong to the caller's invocation.
    */
   async tell(eventFor: (follower: Follower) => ListEvent | undefined, after: After): Promise<void> {
     let called = 0;
