@@ -10,7 +10,7 @@ import { millis } from "../../config/runtime/units.ts";
 
 /** How often the clock is measured, so that one slow call does not decide the result. */
 const SAMPLES = 3;
-/** The steps of the computation that delays the timers: 30 to 90 ms on an idle processor. */
+/** The iterations of a busy loop that makes timers fire late: 30 to 90 ms on an idle processor. */
 const STEPS = 30_000_000;
 
 /**

@@ -34,9 +34,9 @@ const TOO_MANY_HANDSHAKES = refused(
 type HandshakeResponse = ClientResponse | RefusedRequest;
 
 /**
- * Returns the origin's response to a handshake: 101 with the socket, or another status with content. Returns Meridian's
- * own refusal if no origin accepted the connection in time, or if too many handshakes are in progress. "ordinary" means
- * that nothing was sent, because the URL is a page.
+ * Sends a WebSocket handshake to the origin and returns the response, usually 101. Returns a refusal if no origin
+ * accepts in time, or too many handshakes are in progress. "ordinary": the URL is a known page, so the caller must
+ * serve a normal request instead.
  */
 export async function connect(
   serving: AdmittedRequest,
@@ -89,6 +89,6 @@ async function send(serving: AdmittedRequest, edge: EdgeIsolate, ports: EdgePort
   return { kind: "response", status, headers, body, upgrade, answered, region: ports.ownRegion, took: millis(0) };
 }
 
-/** The headers of a handshake that is served as an ordinary request. */
+/** Removes the WebSocket handshake headers, leaving an ordinary request. */
 export const withoutHandshake = (headers: HeadersList): HeadersList =>
   headers.only((name) => name !== "upgrade" && !name.startsWith("sec-websocket-"));

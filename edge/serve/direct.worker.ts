@@ -14,14 +14,13 @@ import { OriginClient } from "../../origin/origin.ts";
 import { noteTransition } from "../upstream/fetch-from-origin.worker.ts";
 
 /**
- * How many direct requests of one isolate may wait for an origin's response headers at once, even if all are polls of
- * one page. That is far more than an isolate receives on the platform, and as many as one process can handle in the
- * local run. A third as many again are reserved for other pages and clients.
+ * How many uncached requests for one page, or from one client, may wait for an origin in one isolate. Far more than a
+ * deployed isolate receives, and as many as the local run can handle. The limit for all pages is a third higher.
  */
 const DIRECT_REQUESTS = 3_072;
 /**
- * After this time an isolate's limiter and breaker for an origin are replaced. A request that the platform terminates
- * never returns its slot, and only a few requests can be terminated within a minute.
+ * How often an isolate replaces its limiter and breaker for an origin. This recovers the slots of requests that the
+ * platform has terminated.
  */
 const DIRECT_CLIENT_MILLIS = 60_000;
 /** The precision of a body's timeouts at an edge. A silent event stream wakes its isolate this often. */

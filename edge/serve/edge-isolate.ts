@@ -81,9 +81,8 @@ export class EdgeIsolate {
   }
 
   /**
-   * Withdraws the data centre's long lease, under which other isolates would serve copies that a change has outdated.
-   * Deleting those copies would miss their other variants, and the copies in the isolates' memory. The next lease lists
-   * the change.
+   * Withdraws the data centre's long lease after a change, so that other isolates stop serving outdated copies. Their
+   * next lease tells them of the change. Deleting the copies instead would miss other variants, and copies in memory.
    */
   async #withdrawLeases(admitted: Admitted, change: Pick<Change, "urls" | "groups">, ports: EdgePorts): Promise<void> {
     const { config, place } = admitted;

@@ -38,14 +38,14 @@ export interface ArrivedRequest
 /** How a request is sent to a shard. */
 export interface ShardCall extends ProbeOptions {
   readonly signal: CancelSignal | undefined;
-  /** Several clients wait for this one request, so a sender must not refuse it as excess load. */
+  /** Many clients wait for this one request, so it is exempt from load shedding. */
   readonly isForAll: boolean | undefined;
 }
 
 /** The effects of one request. No promise here rejects. */
 export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPorts {
   actions(): BeforePorts;
-  /** Reads the request's content if the cache needs it, or treats the content as an upload. */
+  /** Reads the request's body if the cache needs it. Any other body is left to be streamed to the origin. */
   settle(admitted: Admitted, headers: HeadersList): Promise<SettledRequest | RefusedRequest>;
   /** Sends a request to a shard. The request's context limits the wait for the response's headers. */
   fetchFromShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<CallResult<UpstreamResponse>>;
@@ -64,6 +64,6 @@ export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPo
   ): void;
   /** Counts and logs a request and its response. */
   record(request: RecordedRequest, response: RecordedResponse): void;
-  /** Returns the body to send for a miss. A few of these bodies are read for the advisor on their way to the client. */
+  /** Returns the body of a miss, sometimes wrapped so that the advisor can read it as it streams. */
   watchPage?(request: RecordedRequest, response: RecordedResponse, body: Body): Body;
 }

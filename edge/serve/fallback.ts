@@ -50,7 +50,10 @@ const CAUSES: Readonly<Record<ShardTrouble, FallbackCause>> = {
 export const troubleOf = (code: string): ShardTrouble | undefined =>
   FAILURES_BY_TROUBLE.find(([, ...failures]) => failures.some((failure) => failure.code === code))?.[0];
 
-/** The trouble that a shard's response shows, if any. A shard of an earlier release forwards a challenge unchanged. */
+/**
+ * The reason to fall back that a shard's response shows, if any. Older shards do not flag Cloudflare's bot challenges,
+ * so the headers are checked too.
+ */
 export function troubleIn({ headers, meta }: Pick<UpstreamResponse, "headers" | "meta">): ShardTrouble | undefined {
   if (meta?.failure !== undefined) return troubleOf(meta.failure);
   return isChallenge(headers) ? "challenged" : undefined;

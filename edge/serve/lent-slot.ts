@@ -15,15 +15,16 @@ import type { ClientResponse } from "./deliver.ts";
 import type { EdgePorts } from "./edge-ports.ts";
 
 /**
- * How long the report of a response's head waits for the body to end. Most bodies end sooner, and need only one report.
+ * How long an edge waits for a body to end before reporting the response's headers to the shard. Most bodies end
+ * sooner, which saves a message.
  */
 const SHORT_BODY_MILLIS = 50;
 
 type SlotPorts = Pick<EdgePorts, "after" | "waitUntil" | "reportSlot">;
 
 /**
- * Holds the slot while the origin is busy with `fetching`, and returns the response. Returns undefined if the origin
- * fails or hangs while the shard has a stale response.
+ * Awaits an edge's origin request while renewing the limiter slot that a shard has lent for it. Returns undefined if
+ * the origin fails or hangs, and the shard can serve a stale response instead.
  */
 export async function underLentSlot(
   fetching: Promise<ClientResponse>,

@@ -22,7 +22,7 @@ import { type ProbeTarget, timeFrom } from "./probe.worker.ts";
  * minute.
  */
 const ORIGIN_TIMES_MILLIS = 40_000;
-/** The maximum number of origins that one run times. */
+/** How many origins `meridian doctor` or `deploy` measures at most. */
 const TIMED_ORIGINS = 4;
 
 /** Times the origins that could have another shield. `controlHost` identifies the deployment. Never rejects. */
@@ -58,8 +58,8 @@ export async function timeOrigins(env: Environment, controlHost: string): Promis
 }
 
 /**
- * Gives each region a turn, the shield first. If another region was faster, both get a second turn, so that a busy
- * moment at the origin does not decide the result.
+ * Measures an origin's latency from each region in sequence, the shield first. If another region beats the shield, both
+ * are measured again, to rule out a busy moment.
  */
 async function takeTurns(
   regions: readonly RegionId[],
@@ -80,8 +80,8 @@ async function takeTurns(
 }
 
 /**
- * A host of the deployment whose visitors reach the origin `name`. Another origin's host must not receive this origin's
- * secret.
+ * A public host name that is routed to the origin `name`. Probes carry this origin's secret, so they must not use
+ * another origin's host.
  */
 function siteOf(name: string, { routes, origins }: Config, sites: readonly string[]): string | undefined {
   const originOf = (site: string): string | undefined =>

@@ -18,8 +18,8 @@ const REFUSALS: Readonly<Record<number, Wording>> = {
 };
 
 /**
- * Whether a browser would show the JSON of Meridian's own problem document. An origin's problem document has no
- * Proxy-Status.
+ * Whether a response is Meridian's own JSON error, and goes to a person in a browser. `Proxy-Status` distinguishes it
+ * from an origin's error.
  */
 export const needsProblemPage = (
   { method, headers: requestHeaders }: Request,

@@ -62,9 +62,9 @@ export function discountOriginAge(
 }
 
 /**
- * Applies the route's `resetAge`: a browser's `max-age` counts from the browser's own request. Errors, and responses
- * that are stale or not cached, keep their age, so that browsers soon request them again. Removing `Age` would leave
- * the earlier value in place after a 304.
+ * Sets `Age: 0` for the route's `resetAge`, so that `max-age` counts from the browser's request. Merely removing `Age`
+ * would leave the old value after a 304. Errors, stale and uncached responses keep their age, so that browsers soon
+ * request them again.
  */
 export function resetAge(
   headers: HeadersList,

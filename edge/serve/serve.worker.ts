@@ -87,9 +87,8 @@ function cfInfo(request: Request, headers: HeadersList): CfInfo {
 }
 
 /**
- * Restores the client's own Accept-Encoding in a request's headers. The platform decodes a whole response for a client
- * that cannot decode it. It does not do so for a range, for the length in the response to HEAD, or for a response with
- * `no-transform`.
+ * Restores the client's Accept-Encoding, which Cloudflare overwrites. Cloudflare decodes whole responses for clients
+ * that need it, but not ranges, HEAD lengths or `no-transform` responses.
  */
 function restoreAcceptEncoding(request: Request, headers: HeadersList): void {
   const cf = request.cf as IncomingRequestCfProperties | undefined;
@@ -107,7 +106,7 @@ function restoreAcceptEncoding(request: Request, headers: HeadersList): void {
 type VouchedClient = Partial<Pick<Arrival, "assertedAddress" | "assertedScheme">>;
 const NOT_VOUCHED: VouchedClient = {};
 
-/** The client's address and scheme, as far as the assertion is valid. */
+/** The client's address and scheme from the front door's signed header, if that is valid. */
 export async function vouchedClient(env: Environment, sent: Headers, now: EpochMillis): Promise<VouchedClient> {
   const assertion = parseClientAssertion(sent.get(CLIENT_HEADER) ?? "");
   if (assertion === undefined) return NOT_VOUCHED;

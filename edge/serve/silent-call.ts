@@ -30,8 +30,8 @@ export class SilentCall {
   }
 
   /**
-   * Returns the client's own response from this call, or else the `other` regions' reply. Unless `other` comes from a
-   * cache, the request continues only once the silent region has shown that it has not forwarded the request.
+   * Chooses between a silent region's late private response and the `other` regions' reply. A cached `other` wins
+   * immediately. Otherwise the silent region is awaited, since it may have sent the request to the origin already.
    */
   async choose(other: RegionsReply): Promise<RegionsReply> {
     // mutant: silent-shard-not-awaited
@@ -42,7 +42,7 @@ export class SilentCall {
     return own ?? other;
   }
 
-  /** Waits for the end of the call. Undefined unless the call returns a response that is the client's own. */
+  /** Waits for the silent region's response. Returns it only if it is private to this client. */
   async #ownReply(): Promise<RegionsReply | undefined> {
     const late = await this.#reply;
     if (late.kind !== "response") return undefined;

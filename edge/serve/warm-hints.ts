@@ -14,10 +14,7 @@ import type { Finding } from "../tier/wire.ts";
 import type { EdgeIsolate } from "./edge-isolate.ts";
 import type { EdgePorts } from "./edge-ports.ts";
 
-/**
- * The delay before warm hints are sent, so that the shield has the complete body: it serves no other to a warming
- * fetch.
- */
+/** The delay before warm hints are sent. The shield declines warming fetches until it has the complete body. */
 const DELAY_MILLIS = 500;
 /** The finding that every warm hint carries. The receiving shard learns everything else from the shield's response. */
 const FINDING: Finding = { kind: "cacheable", outline: { status: 200, allowsOrigins: false, vary: [] } };

@@ -16,11 +16,11 @@ import { visitorOf } from "../sharing/visitor.ts";
 /** Request headers, by lower-case name. */
 export type VariantHeaders = Readonly<Record<string, string>>;
 
-/** The headers of the first request for a URL. */
+/** The headers with which a prefetch first requests a URL. */
 export const FIRST_VARIANT: VariantHeaders = { accept: "*/*", "accept-encoding": "gzip, br" };
 
 /**
- * Whether browsers would not be served this response although it is stored, as with a page that has only an entity tag.
+ * Whether a stored response lacks the lifetime that it needs to give browsers hits, such as a page with only an ETag.
  */
 export function lacksLifetime(
   { url, route, config }: Admitted,
@@ -40,7 +40,7 @@ export interface BrowserVariants {
   readonly onlyLanguage: string | undefined;
 }
 
-/** The variants that browsers need besides the first one. `response` has the first response's headers. */
+/** The further variants that a prefetch must request for browsers. `response`: the headers from its initial request. */
 export function browserVariants(route: Route, response: HeadersList): BrowserVariants {
   const vary = varyOf(response);
   const keyed = route.key.headers.map((name) => name.toLowerCase());

@@ -27,8 +27,8 @@ export function knownOfRendition(reports: Reports | undefined): Known {
 }
 
 /**
- * "too-large" if a shard has a fresh original that is too large to resize. A purged or expired one may have been
- * replaced.
+ * Returns "too-large" if a shard has a fresh original that is too large to resize. Purged or expired originals are
+ * ignored.
  */
 export function knownOfOriginal(reports: Reports): Known {
   const fresh = inspectionsIn(reports).filter(({ lookup }) => lookup === "fresh");

@@ -80,7 +80,10 @@ export function nextResponse(region: RegionId, report: InspectedRegion, beyond: 
   }
 }
 
-/** Describes the response if the origin would receive the whole request; undefined otherwise. */
+/**
+ * The prediction for `explain` if the next request would be forwarded with all its headers and cookies. Otherwise
+ * undefined.
+ */
 function wholeResponse(report: Inspection, { isAtShield, wholeAtShield }: Beyond): LiveRegion["next"] | undefined {
   // The shield decides again about a region's scout, and may know more.
   const isScout = report.wholeBy !== undefined && report.lookup !== "unshared";

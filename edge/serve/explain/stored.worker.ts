@@ -20,8 +20,8 @@ import { knownNodes } from "../../upstream/known-nodes.worker.ts";
 import { type Beyond, type InspectedRegion, nextResponse } from "./next-response.ts";
 
 /**
- * A stand-in client address, reserved for documentation (RFC 5737). Every client has an address, which a fill
- * withholds. Without one, a request that has no headers would be explained as a fill.
+ * The client address for `meridian explain`'s sample request (RFC 5737). A shard would mistake a request without
+ * address and headers for a fill.
  */
 const SOME_ADDRESS = "192.0.2.1";
 

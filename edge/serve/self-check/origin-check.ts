@@ -38,10 +38,7 @@ export class OriginSample {
     return now >= this.#dueAt && this.#responses >= EDGE_LIMITS.originCheckHits;
   }
 
-  /**
-   * Samples the response that was counted last. Returns how many responses it represents: all since the previous
-   * sample.
-   */
+  /** Records that a hit is being compared with the origin. Returns the number of hits since the previous comparison. */
   take(now: EpochMillis): number {
     const responses = this.#responses;
     this.#responses = 0;
@@ -70,8 +67,8 @@ export const isComparable = (
   versionOf(headers) !== undefined;
 
 /**
- * A variation of `serving` for which the origin must confirm the response. It has none of the client's credentials:
- * with them, the origin would send that client's own response, and might renew a session whose new cookie nobody gets.
+ * Builds a `no-cache` request that revalidates a hit with the origin. The client's credentials are removed. With them,
+ * the response would be private, and might renew a session whose new cookie nobody gets.
  */
 export function confirming(serving: AdmittedRequest): AdmittedRequest {
   const { admitted } = serving;
