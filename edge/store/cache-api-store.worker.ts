@@ -21,15 +21,14 @@ import { type Seal, sealed, sealedSize, sealOf, unsealed } from "./record-seal.w
 import { StoreHealth } from "./store-health.ts";
 
 /**
- * The memory for records that an isolate is reading, within the flights' share. Writes get the same amount. A read or
- * write that does not fit is skipped.
+ * The memory limit for an isolate's concurrent reads from the store, and separately for its writes. Calls that do not
+ * fit are skipped.
  */
 export const STORE_TRANSIT_BYTES = 8 * MiB;
 /** How much of `STORE_TRANSIT_BYTES` a call takes besides its record. This limits concurrent calls to about 500. */
 const STORE_CALL_BYTES = 16 * KiB;
 /**
- * The maximum number of calls to the Cache API for one response. The platform allows a request 1,000 calls, and the
- * request's self-check needs a few of them.
+ * The maximum number of Cache API calls for one response. The platform allows 1,000, and background checks need a few.
  */
 export const STORE_CALLS = 980;
 
@@ -40,7 +39,7 @@ export type StoreOutcome = (typeof LABEL_VALUES.result)[number];
 export interface StoreSetup {
   /** The host of the client's request. The platform advises against cache keys on other hosts. */
   readonly host: string;
-  /** Only for the local run, where one process emulates several data centres. */
+  /** Keeps the records of emulated data centres apart. Only set in the local run. */
   readonly dataCentre?: string | undefined;
   readonly count?: (outcome: StoreOutcome) => void;
 }

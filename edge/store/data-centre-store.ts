@@ -17,7 +17,7 @@ export interface StoreRecord {
 export interface DataCentreStore {
   /** Returns the record with this name. Undefined if there is none, or if the store does not respond soon. */
   get(name: string): Promise<StoreRecord | undefined>;
-  /** Stores a record for at most `storedFor`. Returns false if the record is known to be lost. */
+  /** Stores a record for at most `storedFor`. Returns false if the write failed or was skipped. */
   put(name: string, record: StoreRecord, storedFor: Millis): Promise<boolean>;
   delete(name: string): Promise<void>;
 }

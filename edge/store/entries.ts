@@ -38,7 +38,7 @@ interface ShardEntries {
 export interface ItemKey {
   readonly shard: string;
   readonly key: string;
-  /** The canonical URL, by which unsafe methods invalidate the item. */
+  /** The canonical URL. A POST, PUT or DELETE to it invalidates the entry. */
   readonly url: string;
   /** The request headers that select among the key's variants, sorted. `variant` has their values as one string. */
   readonly vary: readonly string[];
@@ -56,7 +56,7 @@ interface KeyVariants {
   readonly variants: Map<string, StoredItem>;
 }
 
-/** An item, with the bucket and variant under which it is listed. */
+/** A cache entry with its variant. `bucket` holds all variants of its cache key. */
 interface StoredItem extends Valued {
   readonly item: Entry;
   readonly bucket: KeyVariants;
@@ -157,7 +157,7 @@ export class EntryStore<Of extends Entry = Entry> {
     }
   }
 
-  /** Evicts items until the remaining items fit into the capacity that is not lent. */
+  /** Evicts entries until the rest fit into the current `capacity`. */
   evict(): void {
     while (this.#items.size > 0 && !this.#hasRoomFor(0)) this.#evict(this.#victim());
   }
@@ -204,7 +204,9 @@ export class EntryStore<Of extends Entry = Entry> {
     return { items: this.#items.size, bytes: bytes(this.#items.calculatedSize) };
   }
 
-  /** The bytes that items may take at the moment: the total capacity minus the lent bytes. */
+  /**
+   * The bytes available to entries now: the total, minus the memory that other uses, such as flights, have borrowed.
+   */
   get capacity(): Bytes {
     return bytes(Math.max(0, this.#capacity - this.#lent()));
   }
@@ -270,7 +272,7 @@ export class EntryStore<Of extends Entry = Entry> {
     for (const held of [...bucket.variants.values()]) this.#items.delete(held);
   }
 
-  /** Makes an item the current one for its variant and the newest of its bucket. */
+  /** Indexes an entry as the newest variant of its cache key. */
   #list(held: StoredItem): void {
     const { bucket, variant, item } = held;
     const { shard, variants } = bucket;

@@ -19,8 +19,8 @@ const RESPONSE_BYTES = 700;
  */
 const LINE_BYTES = 144;
 /**
- * The overhead of a string, besides its characters: its heap header, the heap header of the copy that it is a slice of,
- * and the slot that refers to the string.
+ * A string's overhead besides its characters: two heap headers (V8 may store it as a slice of another string) and a
+ * reference.
  */
 const STRING_BYTES = 64;
 /** The size of a substring that refers to a string which is retained anyway. */

@@ -12,7 +12,10 @@ const NONCE_BYTES = 12;
 /** A record's plain text begins with the length of its head, as 32 bits. */
 const LENGTH_BYTES = 4;
 const TAG_BYTES = 16;
-/** Must change with the record format, so that records in other formats have other addresses. */
+/**
+ * Part of the input for each record's cache URL and key. Change it with the record format, so that old records are not
+ * found.
+ */
 const PURPOSE = "meridian store 1";
 
 const encoder = new TextEncoder();
@@ -26,7 +29,7 @@ export interface Seal {
   readonly key: Uint8Array;
 }
 
-/** Derives a record's seal. `names`: everything that distinguishes the record from all other records. */
+/** Derives a record's secret cache address and encryption key. `names` must identify the record uniquely. */
 export async function sealOf(secret: string, names: readonly string[]): Promise<Seal> {
   // No other use of the cluster key has this hash function, so no other use reveals a MAC that is computed here.
   const hmac = { name: "HMAC", hash: "SHA-512" };

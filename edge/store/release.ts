@@ -30,7 +30,7 @@ export interface ReleaseMeta {
   readonly timings: Timings;
   /** The time left on the lease under which the response is released. */
   readonly validFor?: Millis | undefined;
-  /** The request headers that selected the response, and the headers that were withheld from the origin. */
+  /** The request headers that selected the variant, and any in `Vary` that shared fills do not send. */
   readonly chosen?: Pick<ResponseMeta, "selectedBy" | "withheld" | "vetted">;
 }
 

@@ -7,7 +7,7 @@ import { EDGE_LIMITS } from "../limits.ts";
 
 /** After this many failures, an isolate stops using the store for `storePauseMillis`. */
 export const STORE_FAILURES = 5;
-/** This many successes make up for one failure. */
+/** This many successful reads from the store cancel out one failed call. */
 const STORE_SUCCESSES = 4;
 
 export class StoreHealth {
@@ -21,8 +21,8 @@ export class StoreHealth {
   }
 
   /**
-   * Whether a read may begin. The first read after a pause starts the next pause at once, because that read's request
-   * may end without reporting a result.
+   * Whether the store may be read. A failing store gets one trial read per `storePauseMillis`, even if that read never
+   * reports a result.
    */
   admits(now: EpochMillis): boolean {
     if (!this.isFailing) return true;

@@ -10,17 +10,17 @@ import { SHARD_LIMITS } from "../limits.ts";
 
 /** The maximum number of uses that count towards an item's worth. More would retain once-popular items for too long. */
 const COUNTED_USES = 15;
-/**
- * How many items are compared for each eviction. With only 16, the gain towards the best possible hit ratio is a tenth
- * smaller.
- */
+/** How many random entries are compared for each eviction. Only 16 gave a measurably lower hit ratio. */
 const SAMPLED_ITEMS = 32;
-/** How many frequencies are remembered for items that are not stored. Each takes one byte. */
+/** The size of the table of use counts for evicted or refused entries. Each count takes one byte. */
 const PAST_FREQUENCIES = 65_536;
 
 /** The values that the eviction policy stores in each item. */
 export interface Valued {
-  /** The item's size in bytes, raised to a negative power. A segment uses the size of its whole object. */
+  /**
+   * A factor that favours small entries: the size to the power of `-sizeExponent`. A segment uses its whole object's
+   * size.
+   */
   readonly lightness: number;
   /** How often the item was used, up to `COUNTED_USES`. */
   frequency: number;
@@ -31,13 +31,10 @@ export interface Valued {
 
 export class Worth<Item extends Valued> {
   readonly #items: Item[] = [];
-  /**
-   * The frequencies of items that are not stored, by the hash of their names. Names with the same hash share a
-   * frequency.
-   */
+  /** The use counts of evicted or refused entries, by hash. An entry that returns resumes its count. */
   readonly #past = new Uint8Array(PAST_FREQUENCIES);
   #noted = 0;
-  /** The worth of the last evicted item. */
+  /** The score of the last evicted entry. New scores start from here, so unused entries fall behind over time. */
   #level = 0;
   #random = 1;
 
