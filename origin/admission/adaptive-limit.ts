@@ -12,25 +12,25 @@ import { FEW, OwnTime } from "./own-time.ts";
 import { RecentResponses, type ResponseSample } from "./recent-responses.ts";
 
 /**
- * A response is late if it takes `times` the origin's latency without a queue, and at least `millis` more than that. It
- * takes `responses` late ones to show an overload.
+ * The thresholds for detecting overload. A late response exceeds the origin's unloaded latency both by the factor
+ * `times` and by `millis`. `responses`: how many must be late.
  */
 const LATE = { times: 1.5, millis: 300, responses: 2 } as const;
-/** No adaptive limit begins while even the late responses take less than this. */
+/** Responses faster than this never trigger the adaptive limit, however much the origin has slowed. */
 const HARMLESS_MILLIS = 2_000;
 /**
- * How long each request should spend at the origin under an adaptive limit: `times` the latency without a queue, but at
- * least `millis`. Until fewer requests have proved to help, the minimum is `unprovenMillis`.
+ * The latency that the adaptive limit aims for: the origin's unloaded latency multiplied by `times`, but at least
+ * `millis`. The minimum is `unprovenMillis` until throttling has been shown to help.
  */
 const STAY = { times: 2, millis: 300, unprovenMillis: 5_000 } as const;
 /**
- * When the limit is computed, a response counts for at most this many times its duration, so fast files make no room
- * for slow pages.
+ * One response can raise the adaptive limit by at most this multiple of the load that it caused. So fast files make no
+ * room for slow pages.
  */
 const GROWTH = 4;
 /**
- * An origin that sends no response for this long counts as overloaded. An adaptive limit also outlasts the limiter's
- * queue by this time.
+ * An origin that is silent for this long counts as overloaded. The adaptive limit also stays this long after the queue
+ * has emptied.
  */
 export const SILENCE_MILLIS = 5_000;
 /**
@@ -41,21 +41,21 @@ const SLOW_PAGES = 5;
 /** A script's or an app's call that has waited this long may be a long poll. */
 const POLL_MILLIS = 10_000;
 /**
- * Experiments begin when the clock reaches a multiple of this interval: `open` at first, `helps` after an experiment
- * that has helped, and `useless` after one that has not. Each interval divides the next.
+ * How often a shard tests whether fewer requests make the origin faster, by the last test's result (`open`: none).
+ * Tests start at multiples of these intervals, and each interval divides the next.
  */
 const EXPERIMENT_EVERY_MILLIS = { open: 10_000, helps: 30_000, useless: 300_000 } as const;
 /**
- * How long requests must have queued before an experiment with fewer requests begins, and before all other shards are
- * assumed to take part.
+ * How long requests must have queued before a shard tests a lower concurrency (`forExperiment`), and before it assumes
+ * that the other shards test too (`forAll`).
  */
 const QUEUED_MILLIS = { forExperiment: 3_000, forAll: 10_000 } as const;
-/** An experiment allows a quarter as many concurrent requests as were pending before it, and at most this many. */
+/** The highest concurrency while a shard tests whether fewer requests make the origin faster. */
 const EXPERIMENT_MAX = 4;
 
 /**
- * A request that waits for its response headers. `release` exempts it from the adaptive limit if the request turns out
- * not to be waiting for one of the origin's workers.
+ * A request that waits for its response headers. `release` stops counting it against the adaptive limit, for example
+ * because it is a long poll.
  */
 interface Sent {
   readonly at: EpochMillis;
@@ -65,7 +65,7 @@ interface Sent {
 
 interface Running {
   readonly run: Experiment<Sent>;
-  /** Whether all other shards with a queue are taking part in the experiment. */
+  /** Whether the other shards are assumed to be lowering their concurrency at the same time. */
   readonly isJoint: boolean;
 }
 
@@ -160,8 +160,8 @@ export class AdaptiveLimit {
   }
 
   /**
-   * How many extra requests to send now and then, to learn whether only the pending ones hang. Usually one.
-   * Unrecognized long polls may be many, and need more.
+   * How many extra requests to send when all pending ones hang, to see whether the origin still works. One, or more if
+   * all may be long polls.
    */
   #probes(now: EpochMillis): number {
     const { latestAt, slowest } = this.#responses;
@@ -176,8 +176,8 @@ export class AdaptiveLimit {
   }
 
   /**
-   * Releases the pending requests that a much later request has overtaken. They are not waiting for a worker of the
-   * origin, and must not block the rest of the site.
+   * Stops counting requests that are still pending although a much later one has completed. They are evidently not in
+   * the origin's queue, and must not block other requests.
    */
   #releaseOvertakenBy({ at }: Sent, now: EpochMillis): void {
     for (const request of this.#pending) {
@@ -187,8 +187,8 @@ export class AdaptiveLimit {
   }
 
   /**
-   * Whether the origin is holding a call as a long poll: the call has waited too long for a queue in which other
-   * requests took `slowest`. During an overload, this cannot be determined.
+   * Whether a request seems to be a long poll, because it has waited far longer than the `slowest` recent response.
+   * False during an overload.
    */
   #isHeld({ at, mayBePoll }: Sent, now: EpochMillis, slowest: number): boolean {
     const isOverloaded = this.isBehind(now) && this.#queuedSince !== undefined;
@@ -215,8 +215,8 @@ export class AdaptiveLimit {
   }
 
   /**
-   * Begins an experiment if one is due. An origin that shares its cores among requests delays the first requests of a
-   * burst as much as the later ones. Only a lasting queue reveals that.
+   * Starts a test of whether fewer requests make the origin faster, if one is due. A lasting queue is reason enough: an
+   * origin that slows all requests equally shows no late responses.
    */
   #newExperiment(queuedFor: number, running: number, now: EpochMillis): Running | undefined {
     const isJoint = queuedFor >= QUEUED_MILLIS.forAll;

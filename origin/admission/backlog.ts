@@ -9,12 +9,12 @@ const LATENCY_SAMPLES = 12;
 /** An origin has a queue if its pages take this many times as long as when they are requested one at a time. */
 const BUSY_SLOWDOWN = 1.5;
 /**
- * How long an origin's longest queue is remembered. The queue vanishes when fewer requests are sent, but the origin is
- * no faster.
+ * How long an origin's longest queueing delay stays its estimate. Sending fewer requests empties the queue, but does
+ * not mean that the origin has recovered.
  */
 const BACKLOG_MILLIS = 20_000;
 
-/** The latest latencies of some pages, in milliseconds. */
+/** A sliding window of response times, in milliseconds. */
 class Latencies {
   readonly #samples: number[] = [];
   /** The upper quartile of the samples; 0 without any. */

@@ -9,10 +9,7 @@ import type { OriginError } from "../failure.ts";
 import type { OriginPorts, OriginRequest } from "../ports.ts";
 import { Slots } from "./slots.ts";
 
-/**
- * How many uploads may have their beginnings read at once, in total and per client: more than a browser has
- * connections.
- */
+/** How many uploads may be buffering their first bytes at once, before they are sent to the origin. */
 export const UPLOAD_HEADS = 64;
 export const UPLOAD_HEADS_OF_CLIENT = 16;
 

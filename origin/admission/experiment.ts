@@ -5,22 +5,16 @@
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 
-/**
- * An experiment times the requests that it sends within this period. The period is shorter if the earlier responses
- * took less time.
- */
+/** The longest period for which requests are timed while concurrency is lowered as a test. */
 const TIMED_MILLIS = 2_000;
-/**
- * An experiment lasts at least this much longer than its timed period, because the other shards may still be timing
- * their requests.
- */
+/** How long concurrency stays lowered after this shard's measurement, because other shards may still be measuring. */
 const LINGER_MILLIS = 500;
 
 /** One test of whether fewer requests make an origin faster. `Sent` identifies a request at the origin. */
 export class Experiment<Sent> {
-  /** The maximum number of concurrent requests during the experiment. */
+  /** The lowered limit on concurrent requests that is being tested. */
   readonly max: number;
-  /** The latency of the slowest response before the experiment, and of the slowest timed response, in milliseconds. */
+  /** The slowest response's latency before concurrency was lowered, in milliseconds. */
   readonly before: number;
   slowest = 0;
   readonly #earlier: Set<Sent>;
@@ -45,7 +39,9 @@ export class Experiment<Sent> {
     if (this.#timed.delete(request)) this.slowest = Math.max(this.slowest, took);
   }
 
-  /** An experiment waits for every timed request, because the fast ones alone would always favour an adaptive limit. */
+  /**
+   * Whether the test has ended. It waits for all measured requests, since the fast ones alone would bias the result.
+   */
   isOver(now: EpochMillis): boolean {
     return now >= this.#timesUntil + LINGER_MILLIS && this.#timed.size === 0;
   }

@@ -22,7 +22,7 @@ export interface SlotReport {
 
 type Clock = Pick<OriginPorts<never, never>, "now" | "after">;
 
-/** The lent slots of one shard. The limiters of the shard's origins bound their number. */
+/** Tracks the limiter slots that a shard has lent to edges for their own origin requests. */
 export class LentSlots {
   readonly #clock: Clock;
   readonly #listeners = new Map<string, (report: Pick<SlotReport, "state" | "header">) => void>();
@@ -32,7 +32,7 @@ export class LentSlots {
     this.#clock = clock;
   }
 
-  /** Begins a loan. The caller leaves the limiter once the slot is `returned`. */
+  /** Lends a limiter slot to an edge. The caller must free the slot when `returned` resolves. */
   lend(origin: string): LentSlot {
     const { now, after } = this.#clock;
     // The time keeps a restarted shard from accepting reports that are meant for its predecessor.

@@ -23,14 +23,11 @@ export interface LimiterLimits {
 /** After this many slots have been assigned by rank, the longest waiter gets one, regardless of its rank. */
 const SLOTS_BY_RANK = 3;
 
-/**
- * A property that several requests share, and how much of the limiter those requests may use together: at least one
- * slot, by default all.
- */
+/** A quota for a group of requests, such as those of one client. It allows at least one slot, and by default all. */
 export interface Share {
   readonly name: string;
   readonly owner?: string | undefined;
-  /** How many of the `maxConcurrent` slots the share's requests may hold at once. */
+  /** How many slots this group of requests may hold at once. */
   readonly max?: number;
   /** How many of the share's requests may wait in the queue. */
   readonly maxWaiting?: number;
@@ -44,9 +41,9 @@ export type Rank = number | (() => number);
 const present = (rank: Rank): number => (typeof rank === "number" ? rank : rank());
 
 /**
- * `rank`: 0 if absent; of equal ranks the first to arrive goes first. `leave` returns an admitted request's slot.
- * `cancel` removes a waiting request and ignores any other id. `release` returns some shares of a request that keeps
- * its slot; it admits no waiter.
+ * An input to the limiter. `arrive`: higher ranks go first (default 0), then earlier arrivals. `leave` frees a slot.
+ * `cancel` removes a request if it is waiting. `release` takes a running request out of some quotas, but admits no
+ * waiter.
  */
 export type LimiterEvent =
   | { readonly kind: "arrive"; readonly id: number; readonly rank?: Rank; readonly shares?: readonly Share[] }
@@ -66,7 +63,7 @@ interface Waiting {
   readonly shares: readonly Share[];
 }
 
-/** How many requests hold each share. Unused names are removed. */
+/** Counts requests by quota, such as one client's. */
 class ShareCounts {
   readonly #held = new Map<string, number>();
 
@@ -94,7 +91,7 @@ export class Limiter {
   /** How many slots in a row were assigned by rank instead of by waiting time. */
   #byRank = 0;
   #latestDeadline = epochMillis(0);
-  /** No waiter times out before this time, because the queue has moved. */
+  /** With `timeoutFrom: "progress"`, each admission postpones all timeouts until this time. */
   #movingUntil = epochMillis(0);
 
   constructor(limits: LimiterLimits) {
@@ -109,17 +106,17 @@ export class Limiter {
     return this.#waiting.size;
   }
 
-  /** How many slots are held by the requests of a share, such as one client's. */
+  /** How many running requests count against a quota, such as one client's. */
   held(share: Share): number {
     return this.#turnsHeld.of(share);
   }
 
-  /** How many running requests belong to a share that `matches`. */
+  /** How many running requests count against any quota that `matches`. */
   heldWhere(matches: (share: Share) => boolean): number {
     return [...this.#running.values()].filter((shares) => shares.some(matches)).length;
   }
 
-  /** How many waiting requests belong to a share. */
+  /** How many waiting requests count against a quota. */
   queued(share: Share): number {
     return this.#waitingByShare.of(share);
   }
@@ -201,7 +198,7 @@ export class Limiter {
     return this.#turnsHeld.of(share) < (share.max ?? Number.POSITIVE_INFINITY) && (share.hasRoom?.() ?? true);
   }
 
-  /** Admits waiters to the free slots, as far as their shares have room. */
+  /** Admits waiting requests to the free slots, as far as their quotas allow. */
   #next(): LimiterEffect[] {
     if (this.#running.size >= this.#limits.maxConcurrent) return [];
     let chosen: { readonly id: number; readonly rank: number; readonly shares: readonly Share[] } | undefined;

@@ -9,7 +9,7 @@ import { setLatest } from "../../config/runtime/set-latest.ts";
 /** How many endpoints are remembered: more than a site polls. */
 const POLLED_ENDPOINTS = 64;
 
-/** The hash of a path without its query, and without later segments that may be a client's id or a time. */
+/** Hashes a path without its query and ids, so that `/poll/17` equals `/poll/42`. */
 const endpointOf = (path: string): number =>
   hash32(
     path

@@ -8,30 +8,36 @@ import type { ResponseSample } from "./recent-responses.ts";
 
 /** A request that is one of at most this many concurrent requests has not queued at the origin. */
 export const FEW = 2;
-/** The number of concurrent requests counts as usual up to this many times its mean. */
+/** The origin's load counts as normal up to this multiple of its mean concurrency. */
 const USUAL_SPREAD = 2;
-/** At the usual load, a response this many times as slow as all earlier ones shows a slower origin, and not a queue. */
+/**
+ * At normal load, latency that jumps by this factor means that the origin itself has slowed. A queue would grow
+ * gradually.
+ */
 const JUMP = 1.3;
-/** The mean load decays by half in this time. So does an own time that no recent response has reached. */
+/** The half-life of the estimates of an origin's load and unloaded latency. */
 const HALF_LIFE_MILLIS = 15_000;
 
 export class OwnTime {
   /** The origin's latency without a queue; 0 before the first response. */
   millis = 0;
-  /** The mean number of requests that the origin works on. */
+  /** The moving average of the origin's concurrent requests. */
   #load = 0;
   #learnedAt = 0;
 
   /**
-   * The latency above which a request counts as a measurement of `millis`, if it is sent as one of `among` concurrent
-   * requests. `slowest` is the longest latency of the recent responses.
+   * The latency above which a response updates the estimate of the origin's unloaded latency. `among`: the concurrency
+   * when its request was sent. `slowest`: the longest recent latency.
    */
   shownAbove(among: number, slowest: number): number {
     if (among <= FEW) return 0;
     return among <= 1 + USUAL_SPREAD * this.#load ? JUMP * slowest : Number.POSITIVE_INFINITY;
   }
 
-  /** Learns from a response. `slowest` already includes that response. */
+  /**
+   * Updates the estimates of load and unloaded latency. `slowest`: the longest recent latency, including this
+   * response's.
+   */
   add(
     { at, took }: ResponseSample,
     { shownAbove, slowest }: { readonly shownAbove: number; readonly slowest: number },

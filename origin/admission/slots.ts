@@ -6,7 +6,7 @@ import type { CancelSignal, OriginPorts } from "../ports.ts";
 import { Limiter, type LimiterEvent, type LimiterLimits, type Rank, type Share } from "./limiter.ts";
 
 export type SlotOutcome =
-  /** `leave` returns the slot, and `release` returns only some of its shares. */
+  /** `leave` frees the slot. `release` keeps the slot, but takes the request out of some quotas. */
   | { readonly kind: "admitted"; readonly leave: () => void; readonly release: (shares: readonly Share[]) => void }
   | { readonly kind: "cancelled" | "queue-full" | "queue-timeout" };
 
@@ -30,7 +30,7 @@ export class Slots extends Limiter {
     this.#ports = ports;
   }
 
-  /** Admits the waiters whose shares have room by now. */
+  /** Admits the waiting requests that their quotas now allow. */
   recheck(): void {
     this.#apply({ kind: "recheck" });
   }
