@@ -17,7 +17,9 @@ const ORIGIN_READ_BYTES = 64 * KiB;
  * slots.
  */
 export const ORIGIN_READER_REST_MILLIS = 500;
-/** A reader that reads nothing for this long is cut off: slow clients behind full buffers pause for a minute or two. */
+/**
+ * A client that reads nothing for this long is cut off. Generous, because slow clients can pause for a minute or two.
+ */
 export const ORIGIN_READER_GONE_MILLIS = 300_000;
 
 export interface Watch {
@@ -34,7 +36,7 @@ export interface WatchedBody {
   readonly body: OriginBody;
   /** Resolves when the body has ended, failed or been cancelled. */
   readonly ended: Promise<void>;
-  /** Resolves when the reader has paused for `ORIGIN_READER_REST_MILLIS` for the first time. */
+  /** Resolves once the body's consumer has read nothing for `ORIGIN_READER_REST_MILLIS`. */
   readonly resting: Promise<void>;
   /** Resolves when the origin has first fallen below `MIN_RATE`. */
   readonly dripping: Promise<void>;

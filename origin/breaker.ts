@@ -14,8 +14,7 @@
 import { addMillis, between, type EpochMillis, epochMillis, type Millis, millis } from "../config/runtime/units.ts";
 
 /**
- * How many parts of a site consecutive failures must cover to open the breaker, and the pause after which they are
- * counted anew.
+ * The breaker opens only if failures affect this many different paths or top-level folders, or the connection itself.
  */
 const BREAKER_PARTS = 3;
 export const BREAKER_RUN_MILLIS = 60_000;
@@ -28,14 +27,11 @@ export interface BreakerLimits {
   readonly openFor: Millis;
 }
 
-/**
- * Failures in a row, and the parts of the site that they apply to: at most as many parts as are needed to open the
- * breaker.
- */
+/** A series of consecutive failures. `parts`: up to `BREAKER_PARTS` of the paths or folders that failed. */
 interface Run {
   readonly failures: number;
   readonly parts: ReadonlySet<string>;
-  /** Whether one of the failures can only be a failure of the whole origin. */
+  /** Whether the series includes a failure that no single page can cause, such as a refused connection. */
   readonly certain: boolean;
   readonly lastAt: EpochMillis;
 }
@@ -43,8 +39,8 @@ interface Run {
 const NO_RUN: Run = { failures: 0, parts: new Set(), certain: false, lastAt: epochMillis(0) };
 
 /**
- * What is left of a run of failures after a response. A passed health check refutes failures of the connection, but not
- * failures of pages.
+ * Resets the count of consecutive failures after a response. A passed health check resets it only after connection
+ * failures, since pages may still fail.
  */
 const runAfter = (result: "success" | "checked", run: Run): Run =>
   result === "checked" && !run.certain ? run : NO_RUN;
@@ -79,9 +75,8 @@ export interface Open {
 export type BreakerResult = "success" | "checked" | "failure" | "abandoned";
 
 /**
- * What a failure indicates. `origin`: the connection itself failed, for any request. `section`: possibly only one part
- * of the site fails, named by the first segment of the path. `path`: possibly only one page fails, so slowly that no
- * client can cause many such failures.
+ * How much of the site a failure may affect. `origin`: all, because the connection failed. `section`: one top-level
+ * folder. `path`: one page. Only timeouts count by path, since a client cannot cause many quickly.
  */
 export type Evidence = "origin" | "section" | "path";
 
@@ -95,10 +90,7 @@ export function partOf(evidence: Evidence, path: string): string | undefined {
   return evidence === "path" ? pathname : (pathname.split("/", 2)[1] ?? "");
 }
 
-/**
- * Whether a response with this status means that its section is unavailable, as 502, 503 and 504 do. 500 and other
- * errors concern one resource.
- */
+/** Whether a status suggests that more than one resource is unavailable: 502, 503 or 504, but not 500. */
 export const isFailureStatus = (status: number): boolean => status >= 502 && status <= 504;
 
 /**
@@ -188,7 +180,7 @@ export class Breaker {
     }
   }
 
-  /** Closes the breaker, because a request that needed no approval got a response. */
+  /** Closes the breaker without a probe, because a request that bypassed it got a response. */
   close(): "closed" | "unchanged" {
     if (this.#state.kind === "closed") return "unchanged";
     this.#become({ kind: "closed", run: NO_RUN });

@@ -3,7 +3,7 @@
 
 import { KiB } from "../config/runtime/units.ts";
 
-/** A buffer never shrinks below this size because chunks were small. */
+/** Read buffers adapt to the size of recent chunks, but not below this. */
 const MIN_BUFFER_BYTES = 64 * KiB;
 
 /** Copies a small chunk out of a large buffer, which would otherwise stay in memory as long as the chunk. */

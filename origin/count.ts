@@ -67,7 +67,7 @@ export function countFailure(counters: Counters, origin: string, error: OriginEr
 /** A shorter wait at the limiter bothers nobody, and is not counted. */
 const HELD_MILLIS = 1_000;
 
-/** Counts a request that the limiter has held back. */
+/** Counts a request that has waited long in the limiter's queue. */
 export function countWait(
   counters: Counters,
   origin: string,
@@ -86,7 +86,7 @@ const TRANSITIONS: Readonly<Record<BreakerTransition, (typeof BREAKER_STATES)[nu
   "breaker-closed": "closed",
 };
 
-/** Counts a breaker's transition. Other events of an origin client are counted by their outcome. */
+/** Counts a change of the breaker's state. Ignores any other `metric`. */
 export function countTransition(counters: Counters, origin: string, metric: OriginMetric): void {
   if (!Object.hasOwn(TRANSITIONS, metric)) return;
   const to = TRANSITIONS[metric as BreakerTransition];

@@ -7,8 +7,8 @@ import { KiB, millis } from "../config/runtime/units.ts";
 import { type ReadAhead, readAhead } from "./read-ahead.ts";
 
 /**
- * A body up to this length is read at once if it arrives within this time after the response headers. Such a body would
- * otherwise cost more to forward than to store.
+ * The largest body that is read whole instead of streamed, if it arrives within `EARLY_BODY_MILLIS`. Streaming costs
+ * much more CPU.
  */
 const EARLY_BODY_BYTES = 64 * KiB;
 const EARLY_BODY_MILLIS = 25;
@@ -42,8 +42,8 @@ export async function readEarly(source: ReadableStream<Uint8Array>, length: numb
 }
 
 /**
- * A reader that returns the chunks already read, and then the rest of the body. Requests attach to a body in the task
- * in which its headers arrive, so an end or an error that is already known is delivered one task later.
+ * A reader that returns the chunks already read, and then the rest of the body. An early end or error is delayed by one
+ * task, so that waiting requests can attach to the body first.
  */
 const resumed = (reads: ReadAhead["taken"], reader: BytesReader, after: After): BytesReader => ({
   async read(room) {

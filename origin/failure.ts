@@ -62,7 +62,7 @@ const TABLE = {
   "upload-broken": { status: 408, proxyError: "http_request_error", elsewhere: "none" },
   /** The rest of the upload was too slow and was cut off: the origin has received a part of it. */
   "upload-below-rate": { status: 408, proxyError: "http_request_error", elsewhere: "none" },
-  /** Too many uploads are beginning, from this client or in total. */
+  /** Too many uploads are buffering their first bytes, from this client or in total. */
   "uploads-full": { status: 503, proxyError: "connection_limit_reached", elsewhere: "none" },
   "breaker-open": { status: 503, proxyError: "destination_unavailable", elsewhere: "all" },
   /** The configuration does not allow this request (resolve-origin.ts), or the origin's secret is missing. */

@@ -141,7 +141,10 @@ export function originSender(
   };
 }
 
-/** Forwards a request that was meant for `target` and has returned to an edge (own-host.worker.ts). */
+/**
+ * Forwards one of Meridian's own origin requests to `target`, after Cloudflare has routed it back to this Worker
+ * (own-host.worker.ts).
+ */
 export async function sendOnward(request: Request, target: Target): Promise<Response> {
   const headers = new Headers(request.headers);
   headers.delete(OWN_FETCH_HEADER);
@@ -238,7 +241,10 @@ function headersFor(
   return headers;
 }
 
-/** Adds `NEUTRAL_HEADERS` to a copy, because a team's hook may send the same headers with another method. */
+/**
+ * Returns `given` plus `NEUTRAL_HEADERS`. `given` stays unchanged, because a team's hook may reuse it for another
+ * method.
+ */
 function withNeutralHeaders(given: PlainHeaders): PlainHeaders {
   const headers = { ...given };
   // Replace empty values too, because the runtime would replace them with `no-cache`.

@@ -19,8 +19,7 @@ const SEVERAL_HOSTS = 3;
  */
 interface Signs {
   /**
-   * When the origin last returned a usable response; 0 if the latest request got none, even if that was its client's
-   * fault.
+   * When the origin last returned a usable response. Reset to 0 by any request that gets none, even a cancelled one.
    */
   respondedAt?: EpochMillis;
   /** Whether the latest request with a result got a response, even an error page. */
@@ -47,8 +46,8 @@ export class OriginHealth {
   readonly #all: Signs = { checks: 0 };
   readonly #hosts = new HostTable<HostSigns>(() => ({ checks: 0 }));
   /**
-   * Hosts whose health checks have failed since the last usable response. From `SEVERAL_HOSTS` on, they count for all
-   * hosts.
+   * The hosts with a failed health check since the last usable response. With `SEVERAL_HOSTS` of them, the whole origin
+   * counts as failing.
    */
   readonly #failedChecks = new Set<Host>();
 
@@ -63,8 +62,8 @@ export class OriginHealth {
   }
 
   /**
-   * After a failed health check, the origin is `due` until it has responded, and `resting` while the next check is in
-   * progress, so that clients' requests cause one check at a time.
+   * The origin's readiness by health checks alone. After a failed check it is `resting` while another check runs, and
+   * otherwise `due`. So only one check runs at a time.
    */
   readinessByChecks(host: Host): Readiness {
     const own = this.#hosts.of(host);
@@ -91,7 +90,7 @@ export class OriginHealth {
     return checks > 0 ? latestCheck : undefined;
   }
 
-  /** Runs a health check. Resolves to whether the host gets a usable response while `send` makes an attempt. */
+  /** Runs the health check `send`. Resolves to whether the origin returned any usable response for `host` meanwhile. */
   check(host: Host, send: () => Promise<void>): Promise<boolean> {
     const [own, sentAt] = [this.#hosts.of(host), this.#now()];
     for (const signs of [own, this.#all]) signs.checks += 1;

@@ -13,14 +13,14 @@ const OUTAGE = {
   /** Hosts that are not known to work are refused once this many hosts have failed. */
   failedHosts: 64,
   /**
-   * If fewer clients than this have had failures, only those clients are refused, because a scanner may have invented
-   * the failing host names.
+   * How many clients must see failures before an outage is assumed for all clients. A single scanner could invent many
+   * failing host names.
    */
   clients: 4,
 } as const;
 /**
- * In an outage, one host may supply the common breaker's probe only once in this many `openFor` periods. A host that
- * always fails could otherwise take every probe.
+ * In an outage, each host may send the origin-wide breaker's trial request only once in this many `openFor` periods. A
+ * broken host could otherwise take every trial.
  */
 const PAUSES_BETWEEN_PROBES = 3;
 
@@ -33,7 +33,7 @@ interface Row {
   mayProbeAt: number;
 }
 
-/** Permission for one request. Call `settle` once; it returns whether the common breaker opened or closed. */
+/** Permission for one request. Call `settle` once; it returns whether the origin-wide breaker opened or closed. */
 export interface Permit {
   readonly kind: "permit";
   readonly isProbe: boolean;
@@ -100,7 +100,7 @@ export class HostBreakers {
     };
   }
 
-  /** Whether the common breaker decides about this request. */
+  /** Whether the origin-wide breaker applies to this request, besides its host's breaker. */
   #isInOutage({ client }: Requester, { isWorking }: Row): boolean {
     if (this.state === "closed" || this.#failures === undefined) return false;
     const { hosts, clients } = this.#failures;

@@ -3,15 +3,12 @@
 export const ORIGIN_LIMITS = {
   /** How long a request for an origin's `checkPath` may take: longer than a new connection across the world. */
   checkMillis: 5_000,
-  /**
-   * For how many hosts of one origin a node remembers failures and latencies. Hosts that fail or are busy are used
-   * often, so they stay.
-   */
+  /** For how many hosts of one origin a node remembers failures and latencies. The least recently used is dropped. */
   hosts: 512,
   /** The fraction of the slots and of the queue that one page, one client, all uploads or all crawlers may take. */
   largestShare: 3 / 4,
   /** How often an edge reports to a shard that it still uses a lent slot. Most responses end sooner. */
   lentSlotRenewedMillis: 2_000,
-  /** For how many responses' headers the platform may let a Durable Object wait at once. */
+  /** The platform's assumed limit on a Durable Object's concurrent requests that wait for headers. */
   platformConnections: 6,
 } as const;

@@ -12,15 +12,15 @@ export function objectPath(target: string): string {
 }
 
 /**
- * Like `objectPath`, but for S3, which reads a `+` in a path as a space: `/c++.pdf` means `/c%2B%2B.pdf`. A folder may
- * end in `%2F` too, and some servers read `/%5C` as the bucket itself.
+ * Like `objectPath`, but escapes `+`, which S3 reads as a space. Also appends `index.html` to encoded folders, such as
+ * `/docs%2F` or `/%5C`, which a server might list.
  */
 export function s3Path(target: string): string {
   const path = objectPath(target).replaceAll("+", "%2B");
   return /%2f$|^(?:\/|%2f|%5c)+$/i.test(path) ? `${path}index.html` : path;
 }
 
-/** `.` or `..` up to a separator, a parameter or a terminator, among control characters that a decoder may drop. */
+/** Matches `.` or `..` as a path segment, also in disguises such as `\..;` or with control characters. */
 const DOT_SEGMENT = /[/\\]\p{Cc}*\.\p{Cc}*\.? *(?:$|[/\\;?#\p{Cc}])/u;
 
 /**

@@ -51,7 +51,7 @@ type Attempt<Socket> =
   | { readonly kind: "responded"; readonly outcome: OriginResponse<Socket>; readonly busy: Busy }
   | { readonly kind: "failed"; readonly error: OriginError; readonly retryIn?: Millis; readonly bucketRegion?: string };
 
-/** The state of an origin's client. */
+/** The state of the limiter and breaker for one origin. */
 export interface OriginState {
   /** The number of requests that hold a slot, and the number that wait for one. */
   readonly running: number;
@@ -84,7 +84,7 @@ export class OriginClient<Body, Socket = never> {
   readonly #beginnings: Beginnings<Body>;
   /** When the origin last responded to a client's request, whatever happened afterwards. */
   #servedAt = epochMillis(0);
-  /** The number of responses below the minimum rate that continue without a slot. */
+  /** How many very slow response bodies are still arriving after giving up their limiter slots. */
   #dripping = 0;
 
   /** `connections`: the connections of the Durable Object, if the client belongs to one. */
@@ -195,8 +195,8 @@ export class OriginClient<Body, Socket = never> {
   }
 
   /**
-   * Times the request that an edge sends with a lent slot. The adaptive limit needs these too, because a shard's own
-   * connections are too few to overload an origin.
+   * Times a request that an edge sends with a lent slot. A shard's few connections cannot overload an origin, so the
+   * adaptive limit must see the edges' requests too.
    */
   async #measureLent(lent: LentSlot, turn: Turn): Promise<void> {
     turn.sent();
@@ -273,12 +273,18 @@ export class OriginClient<Body, Socket = never> {
     }
   }
 
-  /** Whether a response is a reason to try other origins first. A status that never fails over is meant for clients. */
+  /**
+   * Whether a response is a reason to try other origins first. A client's response counts only if its status is in
+   * `failoverStatuses`.
+   */
   #isErrorPage({ isCheck }: OriginRequest<Body>, status: number): boolean {
     return isCheck ? isFailedCheck(status) : isFailureStatus(status) && this.#origin.failoverStatuses.includes(status);
   }
 
-  /** What a failure says about the origin. Long polls time out together, and each may have a path of its own. */
+  /**
+   * How much of the site a failure may affect; undefined if the breaker should ignore it. A timeout is ignored if the
+   * origin has served others meanwhile, as with long polls.
+   */
   #evidenceOf(error: OriginError, requestAt: number): Evidence | undefined {
     if (error !== "http_response_timeout") return FAILURES[error].breaker;
     if (this.#servedAt > requestAt) return undefined;
@@ -338,13 +344,16 @@ export class RetryBudget {
   readonly #share: number;
   #earned: number;
 
-  /** `share` is between 0 (never) and 1. The budget starts full, because the first connection may already be stale. */
+  /**
+   * `share`: the retries allowed per request, from 0 to 1. A reserve exists from the start, since even the first
+   * connection may be stale.
+   */
   constructor(share: number) {
     this.#share = share;
     this.#earned = share === 0 ? 0 : ORIGIN_RETRIES_IN_STORE;
   }
 
-  /** Counts a first attempt. */
+  /** Adds a fraction of a retry to the budget. Call this once per request. */
   earn(): void {
     this.#earned = Math.min(ORIGIN_RETRIES_IN_STORE, this.#earned + this.#share);
   }

@@ -14,27 +14,22 @@ import { INTERNAL_PREFIX } from "../config/schema/reserved-headers.ts";
 import type { Origin } from "../config/schema/schema.ts";
 import type { Target } from "./resolve-origin.ts";
 
-/**
- * How long the mark of a request to the site's own name is valid. If the request returns to an edge, it does so at
- * once.
- */
+/** How long the signature in `OWN_FETCH_HEADER` is valid. */
 const OWN_FETCH_MILLIS = 60_000;
 
 /** Marks a request that Meridian has sent to its origin: the time, the name to resolve, and the signature. */
 export const OWN_FETCH_HEADER = `${INTERNAL_PREFIX}fetch`;
 
 /**
- * Marks the response to a request with `OWN_FETCH_HEADER` that has returned to an edge. Only `doctor`'s probe reads
- * this header.
+ * A response header that shows that Cloudflare routed an origin request back through this Worker. Only `meridian
+ * doctor` reads it.
  */
 export const RETURNED_HEADER = `${INTERNAL_PREFIX}returned`;
 
 /**
- * Returns the origin with the client's `Host` as its fixed `host`, if the origin has `host: "client"` and the name is
- * known. A known name is the origin's own, one that a route has in full, or a subdomain that a route covers in the
- * origin's zone. Any other name is never resolved, because the client could choose the server. For an unknown name, a
- * server on this machine gets its own name as `Host`: only `wrangler dev` reaches such a server, and it cannot send
- * another name.
+ * Resolves `host: "client"` to the client's `Host`, if that name is trusted. Trusted are the origin's own name, a
+ * route's exact host, and a routed subdomain in the origin's zone. Any other name would let the client choose the
+ * server. A loopback origin then gets its own name, because `wrangler dev` cannot send another.
  */
 export function withKnownHost(env: Environment, origin: Origin, clientHost: string | undefined): Origin {
   if (origin.host !== "client" || clientHost === undefined) return origin;
@@ -47,7 +42,9 @@ export function withKnownHost(env: Environment, origin: Origin, clientHost: stri
   return isLoopback(hostname) ? { ...origin, host: undefined } : origin;
 }
 
-/** The zone may normalize a URL on the way, so the signature covers the decoded form. */
+/**
+ * The text that is signed for `OWN_FETCH_HEADER`. The URL is decoded, because Cloudflare may normalize it in transit.
+ */
 function signedText(method: string, url: string, seal: string): string {
   const decoded = url.replaceAll(/%([0-9a-f]{2})/gi, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
   return [OWN_FETCH_HEADER, method, decoded.replaceAll(/\/+/g, "/"), seal].join("\n");

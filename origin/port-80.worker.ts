@@ -12,14 +12,17 @@ import { originSender, type WorkerBody } from "./fetch.worker.ts";
 import type { OriginOutcome, OriginRequest } from "./ports.ts";
 import { sendInTime } from "./send-in-time.ts";
 
-/** A firewall may drop port 80's packets. After this time, a GET or HEAD is redirected to https instead. */
+/**
+ * The timeout for a GET or HEAD to port 80, which a firewall may block silently. The visitor is then redirected to
+ * https.
+ */
 const PORT_80_READ_SECONDS = 3;
 /** The statuses with which servers refuse a request that lacks their secret header. */
 const REFUSALS: readonly number[] = [401, 403, 404];
 
 /**
- * The response of `origin`, whose `url` is that of its port 80. The failure is `not-configured` if only the https port
- * can serve the request: the origin has a binding, or refuses the request without its secret. Never rejects.
+ * Fetches from an origin over plain HTTP; `origin.url` must name port 80. Fails with `not-configured` if the origin has
+ * a binding, or demands the secret header, which is never sent unencrypted. Never rejects.
  */
 export async function fetchFromPort80(
   environment: Environment,

@@ -30,8 +30,8 @@ export interface Urgency {
   /** How many visitors want the request's response. */
   readonly visitors?: number;
   /**
-   * Whether an edge sends the request if it gets no connection. The edge then needs the request's slot
-   * (admission/lent-slots.ts).
+   * Whether an edge will send the request if the shard has no free connection. The edge then borrows the request's
+   * limiter slot (admission/lent-slots.ts).
    */
   readonly lendsSlot?: boolean;
 }
@@ -49,12 +49,9 @@ export interface LentSlot {
   readonly origin: string;
   /** Returns the slot to the limiter. Call this only for a slot that no edge has received. */
   readonly cancel: () => void;
-  /**
-   * Resolves to the response head that the edge received, or to undefined if the edge received none or the slot has
-   * lapsed.
-   */
+  /** Resolves to the status and headers that the borrowing edge reports, or to undefined if it reports none. */
   readonly header: Promise<ReportedHead | undefined>;
-  /** Resolves when the origin is no longer busy with the edge's request, or the slot has lapsed. */
+  /** Resolves when the borrowing edge has finished its origin request, or stops renewing the slot. */
   readonly returned: Promise<void>;
 }
 
@@ -67,13 +64,14 @@ export interface OriginRequest<Body> {
   readonly path: string;
   readonly headers: Iterable<readonly [string, string]>;
   /**
-   * The headers that the route sets, adds or has in its key. They are for a bucket, which gets only a few of `headers`.
+   * The headers that the route sets, adds or has in its key. A bucket gets all of these, although most other `headers`
+   * are dropped.
    */
   readonly configured?: Iterable<readonly [string, string]> | undefined;
   readonly body?: Body | null | undefined;
   /**
-   * The content of a request that only reads, and the method with which the origin gets that content. The origin client
-   * treats such a request as a GET: it can be repeated, and is not an upload.
+   * The body and real method of a read-only request, such as a GraphQL query sent by POST. The request is retried like
+   * a GET, and is not an upload.
    */
   readonly content?: { readonly method: string; readonly bytes: Uint8Array } | undefined;
   /** The client's `Host`. Origins with `host: "client"` get it, and failures and load are counted per host. */
@@ -86,10 +84,7 @@ export interface OriginRequest<Body> {
    * bypass the cache, whose client could hold a slot indefinitely.
    */
   readonly holdSlot?: "body" | "header" | undefined;
-  /**
-   * Whether the caller can use a short body as a value. The caller then gets `whole` instead of `body` if the entire
-   * body arrives with the response headers.
-   */
+  /** If true, a short body that arrives with the headers is returned as bytes in `whole`, instead of as a stream. */
   readonly takesWhole?: boolean | undefined;
   /** For a team's `fetchOrigin`: the headers of the stored response that the request revalidates. */
   readonly stored?: { get(name: string): string | undefined } | undefined;
@@ -100,7 +95,10 @@ export interface OriginRequest<Body> {
    * limits the calls.
    */
   readonly connect?: Connect | undefined;
-  /** Whether the request seems to be a long poll by now. A cancelled long poll need not keep its slot. */
+  /**
+   * Whether the request seems to be a long poll. If cancelled, a long poll is aborted; other fetches keep their slot
+   * until the origin responds.
+   */
   readonly mayBeHeld?: (() => boolean) | undefined;
   /** The client, if known: an address or a network. All its requests share a limited part of the origin's slots. */
   readonly client?: string | undefined;
@@ -120,9 +118,8 @@ export interface OriginRequest<Body> {
   /** Requests that wait for a slot are admitted by rank, highest first; 0 if absent. */
   readonly rank?: number | undefined;
   /**
-   * The request's kind, so that no other kind blocks it under the origin's adaptive limit (admission/places.ts).
-   * `data`: the call of a script or an app. `crawl`: a crawler's request. Absent if the adaptive limit does not apply,
-   * as for a checkout.
+   * The request's kind. Under the adaptive limit, each kind may always have one request running (admission/places.ts).
+   * `data`: a script's or app's call. Absent if the request is exempt, like a checkout.
    */
   readonly wants?: "page" | "data" | "file" | "crawl" | undefined;
   /**

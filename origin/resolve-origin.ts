@@ -85,10 +85,9 @@ export function platformOptions({ resolveOverride }: Pick<Target, "resolveOverri
 }
 
 /**
- * Values that require nothing, for a request that lacks these headers. With `cache: "no-store"` the runtime would send
- * `no-cache` in both headers. Express and Next.js then never respond with 304, and Apache's cache forwards every
- * request. `0` is an unknown pragma, and the only value that nginx's `proxy_cache_bypass $http_pragma` treats as
- * absent.
+ * Harmless defaults for `Cache-Control` and `Pragma` in origin requests. Without them the runtime sends `no-cache`, so
+ * Express and Next.js never respond with 304, and Apache's cache is bypassed. `0` is the only pragma that nginx's
+ * `proxy_cache_bypass $http_pragma` treats as absent.
  */
 export const NEUTRAL_HEADERS = [
   ["cache-control", "min-fresh=0"],

@@ -89,8 +89,8 @@ function keysOf(environment: Environment, bucket: Bucket) {
 }
 
 /**
- * Reduces a bucket's error response to its code, which is at the beginning of the body. Amazon's errors quote an
- * expired token, and all signed headers if the signature differs.
+ * Reduces a bucket's error response to its error code. Amazon's errors can quote the session token or signed headers,
+ * which clients must not see.
  */
 async function withCodeOnly({ status, headers, body }: Response): Promise<Response> {
   const reader = body?.getReader();

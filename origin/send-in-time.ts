@@ -15,7 +15,10 @@ import type { OriginBody, OriginPorts, OriginReply, OriginRequest, UploadState }
  * 30 seconds after its client has gone.
  */
 const CANCELLED_FETCH_MILLIS = 25_000;
-/** At each multiple of this age, a cancelled fetch is aborted if it seems to be a long poll. */
+/**
+ * A fetch keeps running after its caller has left. At this interval it is checked, and aborted if it seems to be a long
+ * poll.
+ */
 const CANCELLED_POLL_MILLIS = 3_000;
 
 interface Sent<Socket> {
