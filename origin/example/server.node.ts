@@ -12,8 +12,7 @@ import { echoWebSocket } from "./websocket.node.ts";
 const MAX_DROPPED_BYTES = 64 << 20;
 
 /**
- * Creates a server for the shop; `listen` opens it. Several servers of one shop are copies, and each can be made to
- * fail.
+ * Creates a server for the shop; `listen` opens it. Several servers may share one shop, and each can fail separately.
  */
 export function createExampleOrigin(shop = new Shop()): Server {
   let isDown = false;

@@ -47,8 +47,8 @@ export type Edition =
   | { readonly kind: "public"; readonly now: EpochMillis };
 
 /**
- * The lifetime of a page that shows its time. Browsers do not cache such a page, and it has no validators: a 304 would
- * preserve the old time.
+ * The lifetime of a page that shows when it was rendered. Browsers do not cache it, and it has no validators: a 304
+ * would keep the old time.
  */
 const TIMED: readonly [string, string] = ["Cache-Control", "public, max-age=0, s-maxage=3600"];
 /** One hour for shared caches, which can be purged; one minute for browsers, which cannot. */
@@ -186,8 +186,8 @@ function account(page: string, visit: ShopVisit, edition: Edition): Reply | unde
 }
 
 /**
- * A page that shows its time never equals the cached one, so Meridian could not learn that a cookie leaves it
- * unchanged. The public shop's cookies are therefore limited to the `path` that reads them.
+ * A cookie's attributes. The public shop limits cookies to `path`: its pages contain a timestamp, so Meridian could
+ * never learn that cookies do not affect them.
  */
 const cookieAttributes = (path: string, edition: Edition): string =>
   `Path=${edition.kind === "public" ? path : "/"}; HttpOnly; SameSite=Lax`;
