@@ -39,8 +39,8 @@ export class ChangeLog {
   }
 
   /**
-   * Numbers changes by unsafe methods and notifies the lease holders. Returns how long edges may still serve outdated
-   * copies.
+   * Records the changes that a POST, PUT or DELETE made, and notifies the lease holders. Returns how long edges may
+   * still serve outdated copies.
    */
   async record({ scopes }: ChangedRequest): Promise<ChangedResponse> {
     const changes = withChanged(this.changes, scopes ?? "everything", this.#listed);

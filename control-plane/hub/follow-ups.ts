@@ -18,16 +18,20 @@ import type { OwedChange } from "../purge/wire.ts";
  */
 const REPEAT_AFTER_MILLIS = [10_000, 120_000] as const;
 /**
- * The maximum number of webhooks whose repeated purges are scheduled separately. Further webhooks share one schedule,
- * which each of their calls postpones.
+ * A webhook's purge is repeated after a delay. This many webhooks get their own timer for that; all others share one,
+ * which every call resets.
  */
 export const REPEATED_WEBHOOKS = 16;
 const OTHERS = "*";
 
-/** When a host's pages are purged too often, the next purge is delayed until this long after the previous one. */
+/**
+ * The interval between purges of all pages of a host, once editors' frequent saves have used up the burst of
+ * `SAVES_RATE`.
+ */
 const SAVES_INTERVAL_MILLIS = 30_000;
 /**
- * The rate limit for immediate purges of all pages of a host. Only a whole interval without a purge restores a token.
+ * The rate limit for purging all pages of a host: ten purges at once, and one more for every 30 seconds without a
+ * purge.
  */
 const SAVES_RATE: Rate = { burst: 10, perSecond: 1000 / SAVES_INTERVAL_MILLIS };
 /**
@@ -37,15 +41,16 @@ const SAVES_RATE: Rate = { burst: 10, perSecond: 1000 / SAVES_INTERVAL_MILLIS };
 export const RATE_LIMITED_HOSTS = 64;
 
 /**
- * Recent calls that may need a delayed purge: those of one webhook, or the changes that purge all pages of one host.
+ * The schedule of delayed purges for one webhook or one host. A webhook's purge is repeated later; a host's too
+ * frequent purges are postponed.
  */
 export interface Series extends Pick<OwedChange, "by" | "scopes"> {
   readonly calledAt: EpochMillis;
-  /** How many of the series' scheduled purges have been made since `calledAt`. */
+  /** How many of the purges scheduled for the call at `calledAt` have been made. */
   readonly made: number;
   /**
-   * Present if the series limits purges of a host's pages: the host, and its token bucket as of the last purge. Release
-   * 0.16 ignores this, and treats the series as a webhook's.
+   * The host and its rate limit's token bucket, as of the last purge. Absent in a webhook's schedule. Release 0.16
+   * ignores this field, and assumes a webhook.
    */
   readonly saves?: { readonly host: string; readonly bucket: Bucket } | undefined;
 }
@@ -55,15 +60,17 @@ const timesOf = ({ calledAt, saves }: Series): number[] =>
     ? REPEAT_AFTER_MILLIS.map((after) => calledAt + after)
     : [saves.bucket.at + SAVES_INTERVAL_MILLIS];
 
-/** The due times of a series' remaining purges. */
+/** The due times of a schedule's remaining purges. */
 const owedTimesOf = (series: Series): number[] => timesOf(series).slice(series.made);
 
-/** Whether a series must be kept: a purge is still to come, or its token bucket has not refilled. */
+/**
+ * Whether a schedule of delayed purges is still needed: a purge is pending, or the rate limit has not fully recovered.
+ */
 const isActive = (series: Series, now: EpochMillis): boolean =>
   owedTimesOf(series).length > 0 ||
   takeFrom(series.saves?.bucket, SAVES_RATE, now, SAVES_RATE.burst).kind === "refused";
 
-/** Moves a series' times back to `now` if they lie in the future, because the clock was set back. */
+/** Caps the timestamps in a schedule of delayed purges at `now`, in case the clock was set back. */
 const notAfter = ({ calledAt, saves, ...rest }: Series, now: EpochMillis): Series => ({
   ...rest,
   calledAt: epochMillis(Math.min(calledAt, now)),
@@ -71,7 +78,8 @@ const notAfter = ({ calledAt, saves, ...rest }: Series, now: EpochMillis): Serie
 });
 
 /**
- * Records a change in the schedule of delayed purges. Returns the new schedule, and the scopes to purge without delay.
+ * Schedules the delayed purges that a webhook call or a changed URL needs. Returns all schedules, and the scopes to
+ * purge at once.
  */
 export function afterChange(
   before: readonly Series[],
@@ -96,8 +104,8 @@ export function afterChange(
 }
 
 /**
- * Applies the host's rate limit to a purge of all its pages. Returns `made: 1` to purge at once, or `made: 0` to delay
- * the purge: if the token bucket is empty, or an earlier purge is still delayed.
+ * Decides whether all pages of `host` are purged now (`made: 1`) or later (`made: 0`). The purge is delayed if it
+ * exceeds `SAVES_RATE`, or if an earlier purge still waits.
  */
 function afterSave(earlier: Series | undefined, host: string, now: EpochMillis): Pick<Series, "made" | "saves"> {
   const { kind, bucket } = takeFrom(earlier?.saves?.bucket, SAVES_RATE, now);
@@ -115,8 +123,8 @@ function afterWebhook(list: readonly Series[], name: string, scopes: readonly Sc
 }
 
 /**
- * Returns the series whose purges are due, and the updated list. After a long outage, one purge replaces all that a
- * series missed.
+ * Returns the schedules with a delayed purge due at `now`, and the updated list. A schedule with several overdue purges
+ * yields only one.
  */
 export function takeDue(list: readonly Series[], now: EpochMillis): { due: Series[]; rest: Series[] } {
   const dated = list.map((one) => notAfter(one, now));

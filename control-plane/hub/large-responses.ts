@@ -21,8 +21,8 @@ const LARGE_CHARACTERS = 64 * KiB;
 /** The maximum number of isolates whose large sync responses are tracked: one for each shard of the largest region. */
 const MAX_ISOLATES = 256;
 /**
- * After this time a sync response with many purge hashes counts as lost, and another shard of the isolate is sent them.
- * It is half of `syncTimeoutMillis`, so that the other shards are still waiting.
+ * How long the hub waits for folded purges' hashes to reach an isolate before resending them through another shard.
+ * Half of `syncTimeoutMillis`, so that shard has not timed out yet.
  */
 const LOST_AFTER_MILLIS = 750;
 /**
@@ -35,9 +35,7 @@ const TRANSIT_MILLIS = 2 * LOST_AFTER_MILLIS;
 
 interface SentResponse {
   readonly shard: number;
-  /**
-   * The isolate's shards that were sent the hashes: `shard`, and earlier ones whose responses did not arrive in time.
-   */
+  /** All shards through which the hub has tried to send this isolate the hashes of folded purges, including `shard`. */
   readonly tried: readonly number[];
   readonly vector: Vector;
   readonly at: EpochMillis;
@@ -53,7 +51,10 @@ export class LargeResponses {
     this.#transitCharacters = transitCharacters;
   }
 
-  /** The vector of a large response that is on its way to another shard in the requester's isolate, if there is one. */
+  /**
+   * Checks whether a large sync response is in transit to another shard of the syncing shard's isolate. If so, returns
+   * that response's vector.
+   */
   onItsWay({ isolate, shard, vector }: SyncRequest, now: EpochMillis): Vector | undefined {
     const sent = this.#sent.get(isolate);
     if (sent === undefined || sent.shard === shard || coversAll(vector, sent.vector)) return undefined;
@@ -85,8 +86,8 @@ export class LargeResponses {
   }
 
   /**
-   * The shards in the requester's isolate that were sent the purge hashes in vain. Empty until the latest response is
-   * overdue, because it may still be in transit.
+   * The shards through which folded purges' hashes failed to reach the syncing isolate in time. Empty while the last
+   * attempt may still succeed.
    */
   #triedInVain({ isolate, vector }: SyncRequest, now: EpochMillis): readonly number[] {
     const sent = this.#sent.get(isolate);

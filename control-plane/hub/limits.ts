@@ -6,11 +6,11 @@ import { PURGE_LIMITS } from "../purge/limits.ts";
 export const HUB_LIMITS = {
   // --- a shard
   /**
-   * The margin added when waiting for other nodes' leases to expire. Two clocks may drift apart by 60 ms over a lease.
-   * The rest is for a clock that is adjusted, and for an edge that computes before it sends (leases/lease-times.ts).
+   * The margin added when waiting for other nodes' leases to expire. It covers 60 ms of clock drift, a clock
+   * adjustment, and an edge's CPU time before sending a response (leases/lease-times.ts).
    */
   leaseMarginMillis: 400,
-  /** The fraction that is added to longer waits for leases: two clocks may drift apart by 3 %. */
+  /** The margin for clock drift, 3 %, when waiting for long leases or for an unreachable region. */
   driftMargin: PURGE_LIMITS.driftMargin,
   /**
    * How long a shard's request for a lease waits for responses from other hubs: two of the longest round trips on
@@ -38,8 +38,8 @@ export const HUB_LIMITS = {
    */
   tokens: 256,
   /**
-   * The maximum number of hubs that one gossip message lists as having all the sender's events: 8 KB. Used only with
-   * many hubs.
+   * The maximum length of a gossip message's list of up-to-date hubs. A full list takes 8 KB. Small clusters send
+   * vectors instead.
    */
   gossipHolders: 256,
   /** The maximum number of events and bytes in one message between hubs: a peer far behind catches up in several. */
@@ -55,26 +55,32 @@ export const HUB_LIMITS = {
   /** How long to wait for another hub to store a purge before it is refused as not durable. */
   durableTimeoutMillis: 2_500,
   /**
-   * How long to wait for other hubs to look up an idempotency key, and for a new hub to join before it refuses a purge.
+   * The timeout for looking up an idempotency key at other hubs. Also how long a purge waits for a new hub to join
+   * before being refused.
    */
   consultTimeoutMillis: 1_000,
-  /** How long a sync may request missing events from other hubs: less than the shard waits. */
+  /**
+   * How long a hub spends fetching missing events from other hubs during a shard's sync. Shorter than the shard's
+   * timeout for that sync.
+   */
   wantTimeoutMillis: 700,
   /** Timeout for a shard to apply a purge. A shard that misses it must sync before it uses stored responses again. */
   applyTimeoutMillis: 1_000,
-  /** How long lease holders may take to acknowledge unshielded URLs. Then the POST waits for the shields instead. */
+  /**
+   * The timeout for telling a region's shards to bypass the shields for a changed URL. After a timeout, the visitor's
+   * POST waits until the shields have the change.
+   */
   unshieldTimeoutMillis: 250,
   /** The greatest clock skew between two machines that run a hub one after the other. Both clocks are synchronised. */
   restartSkewMillis: 5_000,
   /**
-   * Added when the hub waits until edges can no longer release responses that shards sent before a purge. It covers
-   * clock drift over a second, and a pause in transit.
+   * A shard reports how long edges may still release its responses from before a purge. The hub waits this much longer,
+   * for clock drift and delays in transit.
    */
   sentMarginMillis: 100,
   /**
-   * How far ahead a hub logs the end of its leases, so that a busy hub writes only once in this time. A hub that was
-   * idle for this long, plus a lease and `restartSkewMillis`, need not wait for earlier leases when it restarts in
-   * another isolate.
+   * The padding on the lease expiry that a hub logs, so that a busy hub writes only once in this time. After a restart
+   * in another isolate, the hub waits for earlier leases unless the padded expiry is `restartSkewMillis` past.
    */
   leasesNotedMillis: 10_000,
   /** The maximum number of purges in one query to another hub. */

@@ -29,27 +29,31 @@ export const OWED_PURGE_BYTES = 4_096;
 /** The pause between purges with widened scopes, which invalidate pages that nobody has changed. */
 const WIDENED_PURGE_MILLIS = 60_000;
 /**
- * The factor by which the rate limits are stricter for changes that only unreachable regions have missed. A day's
- * outage then takes at most 1,440 of `logEvents` and 6 MB of `logBytes`.
+ * Changes that only unreachable regions have missed become purges this many times more slowly than other changes. At
+ * one purge a minute, a day's outage logs at most 1,440 events and 6 MB.
  */
 const HELD_SLOWDOWN = 60;
-/** The shortest pause between probes of a hub whose region has missed a change. It grows as the last change ages. */
+/**
+ * The minimum interval at which the hub checks whether a region that missed a change is reachable again. The actual
+ * interval grows with the age of the last change.
+ */
 export const AWAY_PROBE_MILLIS = 2_000;
 const AWAY_PROBE_MAX_MILLIS = 30_000;
 
 interface Queue {
   readonly scopes: readonly Scope[];
-  /** The requester's name for the queue's next purge. */
+  /** The name to log as the requester when the queued scopes are purged. */
   readonly by: string;
   /** The rate limit's token bucket. A large purge can overdraw it. */
   readonly bucket?: Bucket;
   /**
-   * When widened scopes were last purged from this queue. In the `held` queue, it starts as the time when the outage
-   * began.
+   * When widened scopes were last purged, to rate-limit such purges. The queue for unreachable regions starts with the
+   * time when a region first missed a change.
    */
   readonly wideAt?: EpochMillis;
   /**
-   * Set if an origin announced some of the scopes. Queued prefixes and hosts are then purged without the usual pause.
+   * Set if an origin or a webhook explicitly requested some of the queued purges. Prefixes and hosts are then purged
+   * without waiting for `WIDENED_PURGE_MILLIS`.
    */
   readonly isAnnounced?: true | undefined;
 }
@@ -61,7 +65,7 @@ interface Owed {
   /** Regions that have missed a change, and whose hubs have not responded since. */
   readonly away: readonly RegionId[];
   readonly changedAt?: EpochMillis;
-  /** Recent webhook calls and purges of a host's pages, which may need a delayed purge (follow-ups.ts). */
+  /** The schedules of delayed purges, one for each recently active webhook or host (follow-ups.ts). */
   readonly repeats?: readonly Series[] | undefined;
 }
 
@@ -90,7 +94,10 @@ export class OwedChanges {
     this.#plan();
   }
 
-  /** Stores a change on the hub's disk, and purges it at once if the rate limit allows. Rejects if the disk fails. */
+  /**
+   * Queues a change on the hub's disk, and turns it into a purge at once unless purges are too frequent. Rejects if the
+   * disk fails.
+   */
   async take(change: OwedChange): Promise<OwedResponse> {
     const { by, extent, missed, isAnnounced } = change;
     const { ports, peers } = this.#parts;
@@ -114,8 +121,8 @@ export class OwedChanges {
   }
 
   /**
-   * Notes that a region's hub is reachable. If the region has missed changes, releases them from the slow queue. Call
-   * this before responding to that hub, so that it gets the purge at once.
+   * Notes that `region` is reachable again, and logs a purge for the changes that it missed. Call this before
+   * responding to the region's hub, so that the response carries that purge.
    */
   heard(region: RegionId): void {
     const { prompt, held, away } = this.#owed;
@@ -139,7 +146,7 @@ export class OwedChanges {
     await Promise.all(this.#owed.away.map((region) => this.#probe(region)));
   }
 
-  /** Stores the queues again, after the hub has begun a new log. */
+  /** Writes the pending changes to disk again, after the hub has begun a new log. */
   restart(): void {
     if (this.#owed.changedAt !== undefined) this.#save(this.#owed);
   }
@@ -186,7 +193,10 @@ export class OwedChanges {
     return event;
   }
 
-  /** Sets the alarm while anything is owed. Probes of unreachable hubs become rarer as the last change ages. */
+  /**
+   * Sets the alarm for the next job: logging a queued or delayed purge, or checking whether an unreachable region is
+   * back.
+   */
   #plan(): void {
     const { ports, peers } = this.#parts;
     // The hub of a removed region cannot log a purge. It keeps what it owes, in case a deployment brings the region back.
@@ -209,7 +219,10 @@ export class OwedChanges {
     this.#owed = owed;
   }
 
-  /** A hub with a full disk still responds to other hubs. The queues stay as they are, and the alarm tries again. */
+  /**
+   * Runs `write` and ignores storage errors, so that a hub with a full disk still responds to other hubs. The next
+   * alarm retries the work.
+   */
   #despiteDisk(write: () => void): void {
     try {
       write();

@@ -49,7 +49,7 @@ export type HubNote =
   | {
       readonly kind: "emptied";
       readonly region: RegionId;
-      /** The region whose hub reported the dropped events. */
+      /** The region whose hub revealed that this hub had missed events. */
       readonly by: RegionId;
       readonly lacked: Vector;
     }
@@ -65,24 +65,29 @@ export type HubNote =
       readonly folds: PurgeSet["folds"];
     };
 
-/** A group of permits for long leases (leases/long-leases.ts). Those leases reflect at least the events of `vector`. */
+/**
+ * One record for consecutive permits of long leases (leases/long-leases.ts). The leased responses already honour all
+ * purges in `vector`.
+ */
 export interface LongLeasePermits {
   readonly vector: Vector;
   readonly length: Millis;
-  /** When the last lease under these permits has expired. */
+  /** The time by which all permitted leases will have expired. */
   readonly until: EpochMillis;
-  /** Set if `until` already includes `restartSkewMillis`, so that further restarts do not add it again. */
+  /**
+   * Set once a restart has extended the expiry to allow for clock skew, so that later restarts do not extend it again.
+   */
   readonly hasSkew?: true;
 }
 
 /** What an isolate still knows when the platform has evicted its hub, and starts it again in the same isolate. */
 export interface HubMemory {
   /**
-   * When the last lease expires. `noted` is the value that this isolate logged for it. If the log has another, a
-   * different instance has granted leases since.
+   * `until` is when the last lease expires. `noted` copies the log's `leasesUntil`; if the two differ, another instance
+   * has granted leases since.
    */
   leases?: { readonly until: EpochMillis; readonly noted: string };
-  /** The permits for long leases. They are outdated if the log's value differs from `noted`. */
+  /** The permits for long leases. They are outdated if `noted` differs from the log's `longLeases` entry. */
   longLeases?: { readonly permits: readonly LongLeasePermits[]; readonly noted: string; readonly notedUntil: number };
   /** When the heartbeat last touched the shards; before that, when the first visitor came. */
   touchedAt?: EpochMillis;
@@ -123,7 +128,7 @@ export interface HubSetup {
   readonly maxRetentionSeconds?: number;
   /** How long a moved key's new shard consults its previous shard. Tests shorten it. */
   readonly ringOverlap?: Millis;
-  /** Whether some route serves stored responses while its region is cut off. If absent, one may. */
+  /** Whether some route serves stored responses while its region is cut off; true if absent. */
   readonly servesWhenCutOff?: boolean;
   /**
    * Whether a route has `whenCutOff: "serve"`, so that all hubs make purges wait longer; true if absent. Only then may

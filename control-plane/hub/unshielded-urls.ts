@@ -27,7 +27,7 @@ const LONGEST_FETCH_MILLIS = 3_600_000;
 interface Listed {
   /** The URL's `scopeHash`. */
   readonly scope: number;
-  /** The list's edit counter at the URL's latest change. */
+  /** The sequence number of the URL's latest change. */
   readonly count: number;
   readonly at: EpochMillis;
 }
@@ -102,7 +102,7 @@ export class UnshieldedUrls {
     this.#stored = list;
   }
 
-  /** Sends the list to all lease holders, and returns whether all confirmed it in time. */
+  /** Sends the unshielded URLs to all lease holders, and returns whether all confirmed in time. */
   async #tellHolders(): Promise<boolean> {
     const timeout = this.#ports.timer(millis(HUB_LIMITS.unshieldTimeoutMillis));
     const told = Promise.all(this.#holders.leases.map((lease) => this.#tell(lease)));
@@ -111,7 +111,10 @@ export class UnshieldedUrls {
     return !confirmations.includes(false);
   }
 
-  /** Sends the list to one lease holder. Returns false if that fails, or if its shard has moved to another isolate. */
+  /**
+   * Sends the unshielded URLs to one lease holder. Returns false if that fails, or if its shard has moved to another
+   * isolate.
+   */
   async #tell({ isolate, shard }: HeldLease): Promise<boolean> {
     const message = { v: 1, vector: EMPTY_VECTOR, records: [], unshielded: this.described } as const;
     const response = await this.#ports.shards.apply(shard, message).catch(() => undefined);
