@@ -15,7 +15,7 @@ export interface HeldBy {
   readonly vector: Vector;
   /** The regions that the other hub was configured with when `vector` was reported. */
   readonly regions: RegionSet;
-  /** Since when, at the latest, this hub has known `vector`, by its own clock. */
+  /** The time by which this hub had learned `vector`, by its own clock. */
   readonly since: EpochMillis;
   /** When the other hub's last message arrived here; undefined if none has since this hub started. */
   readonly heardAt?: EpochMillis;
@@ -43,7 +43,10 @@ export class PeerVectors {
     return this.#byRegion.get(region);
   }
 
-  /** Records a hub's report about itself. Returns the hub's updated record, and whether that has news worth storing. */
+  /**
+   * Records a hub's report about itself. Returns the updated record as `peer`; `grew` is true if the report contained
+   * anything new.
+   */
   record(report: OwnReport, heardAt: EpochMillis): { readonly peer: HeldBy; readonly grew: boolean } {
     const { region, hub, vector, regions } = report;
     const before = this.#byRegion.get(region);
@@ -57,8 +60,9 @@ export class PeerVectors {
   }
 
   /**
-   * Merges one hub's reports about other hubs, received at `since`. `regions` is the reporting hub's set of regions.
-   * Ignores reports about a replaced log, or another log than the known one. Returns the records that changed.
+   * Updates what is known about other hubs from a second-hand report, `held`, and returns the changed entries. The
+   * report arrived at `since`, from a hub configured with `regions`. Entries about replaced or unexpected logs are
+   * ignored.
    */
   addReports(
     held: HeldVectors,
@@ -99,8 +103,8 @@ export class PeerVectors {
   }
 
   /**
-   * Lists the hubs known to have all of `vector`, or a random `max` of them. With many hubs, messages carry this
-   * instead of their vectors.
+   * Lists up to `max` hubs known to have all events of `vector`, chosen at random. With many hubs, messages carry this
+   * list instead of every hub's vector.
    */
   reportHolders(vector: Vector, max: number, random: () => number): Holders {
     const holders = [...this.#byRegion].filter(([, { vector: theirs }]) => coversAll(theirs, vector));
