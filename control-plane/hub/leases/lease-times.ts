@@ -19,7 +19,7 @@ import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { HubSetup } from "../ports.ts";
 
-/** How long after a region's hub stored a purge every earlier lease there has expired. */
+/** The time that a lease takes to expire, including a margin for clock drift. */
 // mutant: no-drift-margin, with millis(LIMITS.leaseMillis)
 export const LEASES_EXPIRE_AFTER = millis(LIMITS.leaseMillis + HUB_LIMITS.leaseMarginMillis);
 
@@ -39,8 +39,8 @@ export interface Outlasting extends Pick<HubSetup, "servesWhenCutOff"> {
 }
 
 /**
- * How long a region may serve after its shards' leases have expired: while cut off, or under edges' long leases. The
- * two do not add up, since a shard without a lease grants none.
+ * How long a region may keep serving after its shards' leases have expired, either while cut off or under long leases.
+ * Only the longer time counts, since a shard without a lease grants no long leases.
  */
 const outlastsFor = ({ servesWhenCutOff = true, hasLongLeases = false }: Outlasting): number =>
   Math.max(servesWhenCutOff ? LIMITS.cutOffServeMillis : 0, hasLongLeases ? LIMITS.edgeLeaseSeconds.max * 1_000 : 0);

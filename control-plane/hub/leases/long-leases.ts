@@ -16,8 +16,8 @@ import type { HubPorts, LongLeasePermits } from "../ports.ts";
 import { longExpireAfter } from "./lease-times.ts";
 
 /**
- * Permits within this fraction of a long lease's length share one log entry. A purge may wait that much longer, but the
- * log needs only about 20 entries, however many purges arrive.
+ * The fraction of a long lease's length that is added to a logged permit, so that the next permits need no entry.
+ * Purges may wait that much longer, but about 20 entries always suffice.
  */
 export const LONG_LEASE_SHARE = 0.05;
 
@@ -42,7 +42,7 @@ export class LongLeases {
   readonly #context: LongLeasesContext;
   /** The permits given for long leases, oldest first. */
   #permits: readonly LongLeasePermits[];
-  /** The expiry that the log has for the newest permit; 0 until this instance has written. */
+  /** The newest permit's expiry as written to the log; 0 if unknown. */
   #notedUntil = 0;
 
   constructor(context: LongLeasesContext) {
@@ -104,8 +104,8 @@ export class LongLeases {
   }
 
   /**
-   * Records an assumed permit for leases of `length` that lack all events, because a lost log of this region may have
-   * given one.
+   * Makes purges wait as if a long lease of `length` had just been permitted. The region's previous hub may have
+   * permitted one before losing its log.
    */
   inherit(length: Millis = LONGEST): void {
     const now = this.#context.ports.now();
@@ -114,8 +114,8 @@ export class LongLeases {
   }
 
   /**
-   * Treats all permits so far as lacking every event. Called when the hub abandons its log, since the new log may lack
-   * events that they had.
+   * Makes every purge wait for all existing long leases. Called when the hub abandons its log, since the record of
+   * which purges those leases know is then unreliable.
    */
   restart(): void {
     const permits = this.#permits.map((earlier) => ({ ...earlier, vector: EMPTY_VECTOR }));
@@ -123,8 +123,8 @@ export class LongLeases {
   }
 
   /**
-   * Keeps the permits, and logs them if they are `new`. The logged expiry is `leasesNotedMillis` later, so a busy hub
-   * without purges writes only once in that time.
+   * Saves the permits in memory, and also in the log if `state` is `new`. The log gets the last expiry plus
+   * `leasesNotedMillis`, so renewals within that time need no write.
    */
   #keep(permits: readonly LongLeasePermits[], state: "noted" | "new"): void {
     const { log, memory } = this.#context.ports;
