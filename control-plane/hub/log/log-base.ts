@@ -43,8 +43,8 @@ export class BaseCache {
   }
 
   /**
-   * Replaces the events that `vector` covers by a new base. `membership` and `records` are the hub's whole state. `by`
-   * is given if this hub has missed events that are lost: the region whose hub reported that.
+   * Replaces the events that `vector` covers by a new base. `membership` and `records` are the hub's whole state. If
+   * this hub never received some dropped events, `by` names the region that reported them.
    */
   replace(vector: Vector, membership: MembershipState, records: readonly PurgeRecord[], by?: RegionId): void {
     const at = this.#now();

@@ -35,8 +35,8 @@ const [BASE, CHECKPOINT] = ["base", "checkpoint"];
 /** The name under which `TextParts` stores the summaries of a hub's large purges. */
 const summariesOf = (hub: HubId): string => `summaries ${hub}`;
 /**
- * The placeholder in the row of a base that is stored in parts. An earlier release fails to start on it, instead of
- * misreading it.
+ * The placeholder written to a row when the base's text is too large for it. Older Meridian releases reject `v: 2` at
+ * startup, instead of misreading the base.
  */
 const LATER_BASE = { v: 2 };
 
@@ -317,8 +317,8 @@ export class SqlLog implements EventLog {
   }
 
   /**
-   * The log's length, size and vectors at its checkpoint. Undefined if events were dropped since, which an earlier
-   * release does without deleting the checkpoint.
+   * The log's length, size and vectors when the hub last saved its state as a checkpoint. Undefined if events were
+   * dropped since: older Meridian releases leave an outdated checkpoint behind.
    */
   #checkpointCounts(): LogCounts | undefined {
     const text = this.#metadata.get(CHECKPOINT);
@@ -355,7 +355,7 @@ export class SqlLog implements EventLog {
   }
 }
 
-/** Records as JSON arrays of about `GROUP_CHARACTERS` each. */
+/** Serialises `records` into JSON arrays of about `GROUP_CHARACTERS` each. */
 function* groupsOf(records: readonly PurgeRecord[]): IterableIterator<string> {
   let group: string[] = [];
   let characters = 0;

@@ -7,7 +7,9 @@
 /** The maximum size of a value in one SQLite row. The platform allows 2 MB, including the other columns. */
 export const ROW_BYTES = 1_900_000;
 
-/** The key of a stored text: an event's hub and counter, or a name that no hub has, such as `base`, and a number. */
+/**
+ * The key of a stored text. An event uses its hub and counter. Other texts use a reserved name, as in `["base", 0]`.
+ */
 export type PartsOwner = readonly [name: string, number: number];
 
 /** The prefix that marks a row as a placeholder for a text in parts. No other row begins with it. */
@@ -41,7 +43,7 @@ export class TextParts {
     return row.startsWith(STAND_IN) ? this.read(owner) : row;
   }
 
-  /** Stores a text that has no row of its own. */
+  /** Stores `text` in the `parts` table under the key `owner`, whatever its size. */
   write(owner: PartsOwner, text: string): void {
     this.#write(owner, new TextEncoder().encode(text));
   }
@@ -57,7 +59,7 @@ export class TextParts {
     return text;
   }
 
-  /** The total bytes of the texts with `owner`'s name and a greater number. */
+  /** Given a hub and a counter as `owner`, returns the bytes that the hub's later events take in the `parts` table. */
   bytesAfter(owner: PartsOwner): number {
     const query = "SELECT TOTAL(LENGTH(body)) AS bytes FROM parts WHERE name = ? AND number > ?";
     return this.#sql.exec<{ bytes: number }>(query, ...owner).toArray()[0]?.bytes ?? 0;
