@@ -23,15 +23,15 @@ export const HEARTBEAT_MILLIS = millis(
   LIMITS.hearingMillis + LIMITS.cutOffServeMillis - HUB_LIMITS.restartSkewMillis - 15_000,
 );
 /**
- * A heartbeat counts as due this much early, because an alarm may fire early by the hub's clock. Setting the alarm
- * again for the same instant could have no effect.
+ * A heartbeat may run this much before its due time, because an alarm can fire early by the hub's clock. An alarm set
+ * again for the same instant might never fire.
  */
 const EARLY_MILLIS = 1_000;
 /** How long the heartbeat outlasts the region's last visitor. */
 export const HEARTBEAT_FOR = millis(86_400_000);
 /**
- * The maximum number of times in `HEARTBEAT_FOR` that the hub stores when its region last had a visitor. That is every
- * ten minutes, so the heartbeat may end that much early.
+ * How often a day, at most, the hub writes the time of its region's last visitor to disk. With ten minutes between
+ * writes, the heartbeat may end that much early.
  */
 const LOGGED_VISITS = 144;
 
@@ -44,7 +44,7 @@ export const hubsPerBeat = (regions: number): number => quorumOf(regions) - 1;
  */
 const MAX_TOUCHED_SHARDS = 4;
 
-/** How many of a region's shards one beat touches. */
+/** How many shards a heartbeat touches: all in a small region, none in a large one. */
 export const shardsPerBeat = (shards: number): number => (shards <= MAX_TOUCHED_SHARDS ? shards : 0);
 
 type Hearings = Pick<LeasePermission, "loggedAt" | "hearFrom">;
@@ -53,7 +53,7 @@ export class Heartbeat {
   readonly #setup: HubSetup;
   readonly #ports: HubPorts;
   readonly #hearings: Hearings;
-  /** How long the heartbeat outlasts the last visit; zero if it would spare no visitor a wait. */
+  /** How long the heartbeat continues after the region's last visitor; zero if the configuration needs no heartbeat. */
   readonly #lastsFor: Millis;
   #visitedAt: EpochMillis;
 
@@ -96,7 +96,7 @@ export class Heartbeat {
     if (needsHearing) await this.#hearings.hearFrom(nearestFirst(this.#setup));
   }
 
-  /** Touches one shard at a time, because a purge may need the hub's connections. */
+  /** Touches the shards one at a time, to leave the hub's limited connections free for purges. */
   async #touch(shards: number): Promise<void> {
     const { touch } = this.#ports.shards;
     if (touch === undefined) return;

@@ -34,9 +34,12 @@ export class Joining {
   readonly #regions: RegionSet;
   readonly #claims: Claims;
   readonly #now: () => EpochMillis;
-  /** The states of hubs with the same regions that have responded since this hub started or began its log. */
+  /**
+   * The join state that each other hub has reported since this hub started or began its log. Only hubs configured with
+   * this hub's list of regions count.
+   */
   readonly #responses = new Map<RegionId, JoiningWith | "joined">();
-  /** When the last lease from an earlier set of regions expires, as far as this hub and the responding hubs know. */
+  /** The latest known expiry of any lease granted before a region was added or removed. */
   #earlierLeasesUntil = epochMillis(0);
 
   constructor(ledger: Ledger, log: EventLog, setup: HubSetup, now: () => EpochMillis, claims: Claims) {
@@ -54,7 +57,7 @@ export class Joining {
     return this.#log.remembered("joined") === this.#regions;
   }
 
-  /** Whether this hub still has to join. One whose region was removed never does. */
+  /** Whether this hub still has to join. False if its region was removed. */
   get isPending(): boolean {
     return !this.isDone && !this.isRemoved;
   }
@@ -64,14 +67,14 @@ export class Joining {
     return !this.#setup.regions.includes(this.#setup.region);
   }
 
-  /** Until when leases may be valid that were granted before the set of regions changed. */
+  /** The latest expiry of any lease granted before a region was added or removed. */
   get earlierLeasesUntil(): EpochMillis {
     return epochMillis(Number(this.#log.remembered("earlierLeasesUntil") ?? 0));
   }
 
   /**
-   * This hub's report to others: why it has not joined, or else how long leases from an earlier set of regions may
-   * last.
+   * This hub's report to others: why it has not joined, or else how long leases from before a region's addition or
+   * removal remain valid.
    */
   report(): Pick<ExchangeResponse, "joining" | "earlierLeasesFor"> {
     if (!this.isDone) return { joining: this.#log.remembered("joined") === undefined ? "new-log" : "new-regions" };

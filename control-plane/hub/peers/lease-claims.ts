@@ -46,8 +46,8 @@ export class LeaseClaims {
   }
 
   /**
-   * Opens or closes this hub's claim to long leases as needed, and returns all known claims for a message; undefined if
-   * there never was one.
+   * Returns all hubs' claims to long leases, for sending to another hub; undefined if no hub ever made a claim. First
+   * brings this hub's own claim up to date.
    */
   report(): Vector | undefined {
     const claims = this.#stored;
@@ -58,8 +58,8 @@ export class LeaseClaims {
   }
 
   /**
-   * Stores the long-lease claims from another hub's message. Call this before logging the message's purges, which may
-   * otherwise count as applied too early.
+   * Stores the long-lease claims from another hub's message. Call this before logging the message's purges, so that
+   * they wait for any long leases that the claims reveal.
    */
   merge(theirs: Vector | undefined): void {
     if (theirs === undefined || coversAll(this.#stored, theirs)) return;
@@ -83,7 +83,7 @@ export class LeaseClaims {
     if (claims[this.#parts.ledger.hub] === undefined && log.remembered("claimed")) log.remember("claimed", "");
   }
 
-  /** Whether every other hub has stored this hub's open claim. */
+  /** Whether all other hubs have confirmed that they know this hub may permit long leases. */
   get isAccepted(): boolean {
     const { log } = this.#parts.ports;
     const counter = this.report()?.[this.#parts.ledger.hub] ?? 0;
@@ -98,8 +98,8 @@ export class LeaseClaims {
   }
 
   /**
-   * The regions that may lack this hub's claim to long leases. Returns them at most once in `CLAIM_RETRY_MILLIS`, and
-   * otherwise none.
+   * The regions that have not confirmed this hub's claim to long leases. Empty if they were tried within the last
+   * `CLAIM_RETRY_MILLIS`.
    */
   due(): readonly RegionId[] {
     const now = this.#parts.ports.now();

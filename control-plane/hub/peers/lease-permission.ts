@@ -111,9 +111,10 @@ export class LeasePermission {
   }
 
   /**
-   * Decides on a lease without waiting for other hubs. `provisional`: the shard gets a provisional lease. `hearing`: it
-   * gets none yet. `decided`: the caller should use `mayLease`, either because that need not wait, or because this hub
-   * has not joined, so it may still lack purges.
+   * Decides on a shard's lease without waiting for other hubs.
+   * - `provisional`: grant a provisional lease.
+   * - `hearing`: grant none yet; other hubs are being queried.
+   * - `decided`: call `mayLease`. It then waits only if this hub has not joined, and so may lack purges.
    */
   atOnce(): "decided" | "provisional" | "hearing" {
     this.#renew();
@@ -143,7 +144,8 @@ export class LeasePermission {
   }
 
   /**
-   * Queries just enough hubs to renew the hearing, and logs it. Tries `regions` in order, one more for each that fails.
+   * Renews and logs the hearing with as few queries as possible. Starts with the first of `regions`, and replaces each
+   * failed region with the next.
    */
   async hearFrom(regions: readonly RegionId[]): Promise<void> {
     const requestedAt = this.#exchange.now();
@@ -175,8 +177,8 @@ export class LeasePermission {
   }
 
   /**
-   * Whether waiting is over: the hub may grant leases, or the queries in flight are too few to permit that. Queries to
-   * hubs that have just failed do not count.
+   * Whether a request for a lease can stop waiting: either enough hubs have responded, or too few still can. Hubs that
+   * have just failed are not expected to respond.
    */
   #isDecided(): boolean {
     const mayRespond = (region: RegionId): boolean => this.#queried.has(region) && !this.#isFailing(region);
@@ -199,7 +201,7 @@ export class LeasePermission {
     return quorumOf(this.#others.length + 1) - 1;
   }
 
-  /** Whether this hub and the others for which `counts` is true overlap every majority. */
+  /** Whether the hubs selected by `counts`, plus this hub, make up at least half of all hubs. */
   #isQuorum(counts: (region: RegionId) => boolean): boolean {
     const count = 1 + this.#others.filter(counts).length;
     // mutant: one-too-few-heard
@@ -233,7 +235,7 @@ class Hearing {
     this.#requestedAt.clear();
   }
 
-  /** Whether a region's hub was heard by a query sent at most `within` before `now`. */
+  /** Whether the latest hearing from `region` is at most `within` old. */
   isHeard(region: RegionId, now: EpochMillis, within: Millis): boolean {
     return isWithin(this.#requestedAt.get(region), now, within);
   }
@@ -260,7 +262,9 @@ class LoggedHearing {
   readonly #regions: RegionSet;
   #isWanted = false;
   at: EpochMillis | undefined;
-  /** When an earlier instance of this hub heard enough hubs, minus a margin, because its clock may have differed. */
+  /**
+   * When this hub, before its restart, last heard enough hubs to grant leases. A margin for clock skew is subtracted.
+   */
   earlierAt: EpochMillis | undefined;
 
   constructor(log: LogMetadata, regions: RegionSet) {
@@ -279,7 +283,10 @@ class LoggedHearing {
     this.#isWanted = true;
   }
 
-  /** Logs that enough hubs have responded to queries sent at `at` or later, if a write was requested and is due. */
+  /**
+   * Logs `at` as the time when enough hubs were heard to grant leases. Writes only after a call of `want`, and at most
+   * once in half of `HEARING`.
+   */
   note(at: EpochMillis): void {
     if (!this.#isWanted || (this.at !== undefined && Math.abs(at - this.at) < HEARING / 2)) return;
     this.#log.remember("heard", JSON.stringify({ regions: this.#regions, at }));

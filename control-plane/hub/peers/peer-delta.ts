@@ -44,7 +44,10 @@ export function deltaFor(ledger: Ledger, log: EventLog, upTo: Vector, known: Vec
   return base === undefined ? batch : { ...batch, base };
 }
 
-/** The events that other hubs are known to have: as vectors with few hubs, as a list of up-to-date hubs with many. */
+/**
+ * Describes for a message which events the other hubs have. A small cluster sends each hub's vector; a large cluster
+ * only lists the up-to-date hubs.
+ */
 export function holdingsFor(
   held: PeerVectors,
   others: readonly RegionId[],
@@ -57,8 +60,8 @@ export function holdingsFor(
 }
 
 /**
- * Whether this hub's log was restored from a backup: another hub has more of its events, or knows that it once had more
- * events.
+ * Whether this hub's log was restored from a backup. That is so if another hub's message shows events that this log
+ * once had and now lacks.
  */
 export function isOldCopy(
   { hub, vector }: Ledger,
@@ -71,8 +74,8 @@ export function isOldCopy(
 }
 
 /**
- * The logged vectors of other hubs, for a hub that started at `startedAt`. Their times allow for the clock skew of the
- * machine that wrote them.
+ * Loads the stored records of which events other hubs have. Each record's `since` is moved later to allow for clock
+ * skew, but never past the hub's start, `startedAt`.
  */
 export const rememberedPeers = (log: EventLog, startedAt: EpochMillis): readonly HeldBy[] =>
   log.peers().map((peer) => {

@@ -54,7 +54,7 @@ export function isOpen({ isPausing, inFlight, silentSince: since }: PeerLink): b
   return !isPausing && inFlight < (since === undefined ? HUB_LIMITS.gossipInFlight : 1);
 }
 
-/** How long new events should still be batched. */
+/** The time left until new events may be pushed to the peer again. */
 export function pauseLeft({ pushedAt }: PeerLink, now: EpochMillis): Millis {
   // A clock that was set back extends no pause.
   if (pushedAt === undefined || now < pushedAt) return millis(0);

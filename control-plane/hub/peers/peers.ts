@@ -115,8 +115,8 @@ export class Peers {
   }
 
   /**
-   * Exchanges events with one region's hub: until it has this hub's new events, or until both have all that either had
-   * at the start. Returns whether that hub responded.
+   * Exchanges events with a region's hub, and returns whether that hub responded. The scope `recent` pushes this hub's
+   * new events; `all` brings both hubs up to date.
    */
   async exchangeWith(region: RegionId, scope: ExchangeScope = "all"): Promise<boolean> {
     const link = this.#link(region);
@@ -189,12 +189,12 @@ export class Peers {
     await Promise.all(others.map((region) => this.exchangeWith(region)));
   }
 
-  /** Schedules a repair if a hub lacks events, or this one has not joined. Pass `soon` after new events. */
+  /** Schedules another exchange if a hub lacks events, or this one has not joined. Pass `soon` after new events. */
   plan(when: "soon" | "as-before" = "as-before"): void {
     if (this.#isPending()) this.#alarm.set(when);
   }
 
-  /** Makes the hub's only alarm fire by `at`, for work other than repairs. */
+  /** Makes the hub's only alarm fire by `at`, for work other than resending events. */
   wakeBy(at: EpochMillis): void {
     this.#alarm.by(at);
   }
@@ -243,7 +243,7 @@ export class Peers {
     });
   }
 
-  /** Records a response as a hearing from `requestedAt`, if this hub has all the events that it names. */
+  /** Counts `response` as a hearing, dated `requestedAt`, provided that this hub has all the responder's events. */
   #hear(response: ExchangeResponse, requestedAt: EpochMillis): void {
     const before = this.#ledger.vector;
     if (!coversAll(before, response.vector)) return;
@@ -253,8 +253,8 @@ export class Peers {
   }
 
   /**
-   * Usually the accepting hub has sent a purge to all others and knows that they have it. Querying that hub alone then
-   * suffices; if each hub queried every other, the cost would be quadratic.
+   * Queries one up-to-date hub to learn which hubs have the latest events, if several seem to lack them. That usually
+   * suffices, and saves every hub from querying every other.
    */
   async #queryUpToDateHub(): Promise<void> {
     const behind = this.#held.behind(this.others, this.#ledger.vector);

@@ -30,8 +30,8 @@ export class Quorum {
   /** A cache of which hub ids are current and which are replaced. */
   #identities: Identities | undefined;
   /**
-   * A cache of since when a majority has had each recently queried event. An entry stays true even if a log is lost,
-   * because its successor fetches the event when it joins.
+   * For each recently queried event, the time by which a majority of hubs had it. Losing a log invalidates no entry,
+   * because the replacement log fetches the event when it joins.
    */
   readonly #since = new Map<string, EpochMillis>();
 
@@ -74,8 +74,8 @@ export class Quorum {
   }
 
   /**
-   * Whether a hub's log is lost, as far as is known: its region has another one. What the hub reported no longer
-   * counts.
+   * Whether the log with the id `hub` is known to be lost, because its region has a different log. Reports from a lost
+   * log do not count.
    */
   isLost(hub: HubId): boolean {
     this.#identities ??= this.#allIdentities();
@@ -93,7 +93,7 @@ export class Quorum {
     this.learned();
   }
 
-  /** For each hub that has the event, the time since which it is known to have had it. */
+  /** Returns one timestamp for each hub that has the event at `dot`: the time by which the event had arrived there. */
   #holdersSince(dot: Dot): EpochMillis[] {
     const heldFor = this.#ledger.heldFor(dot);
     const own = heldFor === undefined ? [] : [epochMillis(this.#now() - heldFor)];

@@ -21,8 +21,8 @@ export class RepairAlarm {
   #isRepairPlanned = false;
 
   /**
-   * `beatAt` returns when the next heartbeat is due. The alarm is never set for a later time, since an earlier instance
-   * may have set it for that heartbeat.
+   * `beatAt` returns when the next heartbeat is due. The alarm is never set later than that: it could overwrite a
+   * heartbeat's alarm from before the hub restarted.
    */
   constructor(ports: HubPorts, beatAt: () => EpochMillis | undefined = () => undefined) {
     this.#ports = ports;
@@ -72,7 +72,9 @@ export class RepairAlarm {
     this.#isRepairPlanned = false;
   }
 
-  /** Counts consecutive repairs that left a hub behind, which lengthen the next delay. */
+  /**
+   * Records whether resending events has brought all hubs up to date. Each consecutive failure lengthens the back-off.
+   */
   repaired(outcome: "some-behind" | "all-reached"): void {
     const failures = this.#failures();
     if (outcome === "some-behind") this.#ports.log.remember("repairs", `${failures + 1}`);
