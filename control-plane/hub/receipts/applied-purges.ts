@@ -29,7 +29,7 @@ export class AppliedPurges {
   readonly #context: AppliedPurgesContext;
   /** Purges logged since the hub started that are not applied yet. */
   readonly #pending = new Map<string, Dot>();
-  /** When recent purges were applied: a cache of the log. */
+  /** The time at which each recent purge was applied, cached from the log. */
   readonly #appliedAt = new Map<string, EpochMillis>();
   /** When the passing of time may next make a purge applied, for example as a lease expires. Computed by `mark`. */
   #nextChangeAt = epochMillis(0);
@@ -48,7 +48,7 @@ export class AppliedPurges {
     this.mark();
   }
 
-  /** Marks the pending purges that are applied now. */
+  /** Checks which pending purges have taken effect in the region, and logs them as applied. */
   mark(): void {
     this.#markApplied();
     this.#planMark();
@@ -90,9 +90,8 @@ export class AppliedPurges {
   }
 
   /**
-   * When the purge at `dot`, which the hub has, was applied in its region. A purge from before a restart counts as
-   * applied once all leases from before it have expired. For a purge that the log has dropped, the result is an upper
-   * bound.
+   * When the purge at `dot` was applied in this region; the hub must have the purge. After a restart, that waits until
+   * the previous instance's leases have expired. For a purge that the log has dropped, the result is an upper bound.
    */
   at(dot: Dot): EpochMillis | undefined {
     const at = this.#loggedAt(dot);

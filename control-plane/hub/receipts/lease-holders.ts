@@ -23,8 +23,8 @@ import { PurgedEntryCounts } from "./purged-entry-counts.ts";
 /** The hub stops sending purges to a shard after this many messages without progress. */
 const APPLY_ROUNDS = 4;
 /**
- * The maximum number of an isolate's purge acknowledgements that may wait to take effect at the edges. A further one is
- * merged into the last.
+ * An isolate's acknowledgement of a purge counts only once edges can no longer release its earlier responses. At most
+ * this many wait per isolate; further ones are merged into the last.
  */
 const MAX_ACKNOWLEDGEMENTS = 16;
 
@@ -37,25 +37,31 @@ interface Holder {
   /** The isolate's shard that synced last, to which new purges are sent. */
   shard: number;
   /**
-   * Whether this entry stands for a shard that has not synced recently, so that its isolate is unknown. The shard has
-   * no lease, but may be fetching a response while cut off. It need not be sent earlier purges.
+   * Whether this entry stands for a shard that has not synced recently. Such a shard has no lease, but may still
+   * release a response that it is fetching. It gets older purges at its next sync.
    */
   readonly isIdle: boolean;
-  /** The events that the isolate knows, or must apply before it uses stored responses. */
+  /** The events that need not be pushed to the isolate: it has them, or gets them with its lease. */
   known: Vector;
-  /** The events that are in effect both in the isolate and at the edges that it has responded to. */
+  /**
+   * The purges that are fully applied: neither this lease holder nor its edges can release a response that ignores
+   * them.
+   */
   applied: Vector;
   /**
    * Acknowledged events that are not yet in effect at the edges, each with the time when they will be, oldest first.
    */
   coming: Acknowledgement[];
-  /** When one of the isolate's shards last synced. For an idle shard, when the latest purge was logged. */
+  /**
+   * When one of the isolate's shards last synced. An idle shard is treated as having synced at the latest purge, so
+   * that the purge waits for it.
+   */
   syncedAt: EpochMillis;
   /** The value of `#drainsVersion` when the isolate was last sent the drained regions. */
   drains: number;
 }
 
-/** An isolate's lease, and the shard through which it is reached. */
+/** A lease that `isolate` holds. The hub contacts that isolate by calling `shard`. */
 export interface HeldLease {
   readonly isolate: string;
   readonly shard: number;
@@ -134,7 +140,7 @@ export class LeaseHolders {
       .map(([isolate, { shard, syncedAt }]) => ({ isolate, shard, until: addMillis(syncedAt, LEASES_EXPIRE_AFTER) }));
   }
 
-  /** Sends newly logged purges to every holder and every idle shard. */
+  /** Sends newly logged purges to every isolate with a lease, and to every idle shard. */
   notify(dots: readonly Dot[], entries: "counted" | "uncounted" = "uncounted"): void {
     if (entries === "counted") this.entryCounts.begin(dots, this.#context.now());
     else this.entryCounts.skip(dots);
@@ -154,8 +160,8 @@ export class LeaseHolders {
   }
 
   /**
-   * When the next lease expires or the next acknowledgement takes effect, if there is one; neither comes with a
-   * message.
+   * The next time at which a purge may become applied without any message, for example because a lease expires.
+   * Infinity if there is none.
    */
   get nextChangeAt(): EpochMillis {
     const ends = [...this.#live().values()].flatMap(({ syncedAt, coming }) => [
@@ -187,13 +193,13 @@ export class LeaseHolders {
     this.earlierLeasesUntil = this.#endOfEarlierLeases();
   }
 
-  /** Notifies every holder that the drained regions have changed. */
+  /** Tells every isolate with a lease that a region was drained of clients, or undrained. */
   notifyDrains(): void {
     this.#drainsVersion++;
     for (const holder of this.#live().values()) void this.#send(holder);
   }
 
-  /** Adds the shards that have not synced recently as idle holders, so that the purges wait for them too. */
+  /** Makes the purges at `dots` also wait for the shards that have not synced recently. */
   #holdIdle(dots: readonly Dot[]): void {
     const inUse = this.list();
     const known = { ...this.#context.purges().vector };
@@ -210,10 +216,9 @@ export class LeaseHolders {
   }
 
   /**
-   * Computes when all leases from before this start have expired, since a restart loses the list of holders. After an
-   * idle period there is nothing to wait for. If the hub restarts in the same isolate, its memory has the last lease's
-   * expiry. Otherwise the log has an upper bound. A new log gets a bound at once, or a region without clients would
-   * wait at every start.
+   * Computes when all leases from before this hub's start will have expired, since a restart loses the list of holders.
+   * Uses the exact expiry if the isolate's memory has it, or else the logged `leasesUntil`. Logs that value if missing,
+   * so that an idle region need not wait at every start.
    */
   #endOfEarlierLeases(): EpochMillis {
     const { log, memory, now } = this.#context;
@@ -230,8 +235,8 @@ export class LeaseHolders {
   }
 
   /**
-   * Logs an upper bound on the leases' expiry, ten seconds ahead, so that a busy hub rarely writes. In a new isolate,
-   * the first lease always logs a new value, by which the earlier isolate can tell that its memory is outdated.
+   * Logs a time by which all leases will have expired, padded by ten seconds so that a busy hub rarely writes. After
+   * the hub moves to another isolate, it always changes the value, which invalidates the old isolate's `memory.leases`.
    */
   #noteLeases(syncedAt: EpochMillis): void {
     const { log, memory } = this.#context;
@@ -333,5 +338,7 @@ export class LeaseHolders {
   }
 }
 
-/** Stands for the name of an idle shard's isolate, which is unknown. */
+/**
+ * An idle shard's key among the lease holders. Other keys are isolates' names, but an idle shard's isolate is unknown.
+ */
 const idleShard = (shard: number): string => `of shard ${shard}`;

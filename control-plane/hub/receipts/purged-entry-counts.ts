@@ -44,7 +44,10 @@ export class PurgedEntryCounts {
     this.#finished = new Map(JSON.parse(log.remembered("purged") ?? "[]"));
   }
 
-  /** Starts counting a new purge's entries, unless several purges arrived together or the last count was too recent. */
+  /**
+   * Starts counting the entries that a new purge invalidates, at most once a second. Purges that arrive together are
+   * skipped, since shards would report only their sum.
+   */
   begin(purges: readonly Dot[], now: EpochMillis): void {
     this.skip(purges);
     const [only, ...more] = purges;
@@ -55,8 +58,8 @@ export class PurgedEntryCounts {
   }
 
   /**
-   * Notes events that are sent to the shards without being counted, such as a hub's join. They do not delay the next
-   * purge's count.
+   * Notes that `events` go to the shards without a count of invalidated entries. This does not use up the limit of one
+   * count a second.
    */
   skip(events: readonly Dot[]): void {
     [this.#previous, this.#latest] = [this.#latest, events];
@@ -94,7 +97,10 @@ export class PurgedEntryCounts {
     return this.#finished.get(formatDot(dot))?.entries;
   }
 
-  /** The number of immutable files that a purge has spared, if it spares any and its entries were counted. */
+  /**
+   * How many immutable files a purge with `keepImmutable` left in the cache; undefined for other purges, or if not
+   * counted.
+   */
   sparedBy(dot: Dot): number | undefined {
     return this.#finished.get(formatDot(dot))?.spared;
   }
