@@ -1,7 +1,10 @@
 // Limits of a rollout's canary, in which one region uses a new version before all others do.
 
 export const ROLLOUT_LIMITS = {
-  /** How long a region tries a version by default. In a deployment, counts arrive half a minute late. */
+  /**
+   * How long one region tries a new version. The default allows for deployed request counts arriving half a minute
+   * late.
+   */
   canarySeconds: { min: 5, default: 60, max: 3_600 },
   /** A canary with fewer requests than this proves nothing. */
   canaryRequests: 20,

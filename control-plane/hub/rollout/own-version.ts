@@ -28,9 +28,9 @@ export interface DecidedVersions {
 }
 
 /**
- * Computes the version of each of `regions`. The latest decision for all regions applies to each, except where a canary
- * began later. So regions agree as soon as they reach each other, and a newly added region gets the same version. A
- * decision made under other compiled settings is ignored.
+ * Computes which configuration version each of `regions` should use. All use the version last activated everywhere,
+ * except a region with a later canary. So regions agree once connected, including new ones. An activation counts only
+ * if it was made under the deployed settings, `compiled`.
  */
 export function decidedVersions(
   membership: MembershipState,
@@ -77,7 +77,7 @@ export class OwnVersionKeeper {
   /** The cached result of validating the version in use. Validation delays leases, so it runs once per version. */
   #checked: Pick<OwnVersion, "version" | "problem"> | undefined;
   /**
-   * The cached error of a decided version that the region cannot use. Every lease would otherwise validate it again.
+   * The last version that failed validation, and its error. Cached, so that validation is not repeated for every lease.
    */
   #refused: Pick<OwnVersion, "version" | "problem"> | undefined;
 
@@ -104,7 +104,10 @@ export class OwnVersionKeeper {
     return { version, inForceAt: since > 0 || edgesUntil !== undefined ? inForceAt : undefined, isInForce, problem };
   }
 
-  /** Like `state`, for display. Also validates the version in use, which another release may have switched to. */
+  /**
+   * Returns the region's configuration version, for display. Unlike `state`, it also validates the version in use,
+   * since a different Meridian release may have activated it.
+   */
   report(decided: ActiveVersions, membership: MembershipState): OwnVersion {
     const own = this.state(decided, membership);
     if (this.#checked?.version !== own.version) {
@@ -115,8 +118,8 @@ export class OwnVersionKeeper {
   }
 
   /**
-   * When the last long lease expires that predates any region's latest version switch. All regions count, because an
-   * edge uses its nearest region's version, but may have its lease from this region.
+   * Until when long leases may let an edge use an outdated configuration version. Switches in all regions count,
+   * because an edge uses its nearest region's version, but may have its lease from this region.
    */
   #outdatedUntil(membership: MembershipState): EpochMillis | undefined {
     const { longLeases } = this.#context;

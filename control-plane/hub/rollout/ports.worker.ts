@@ -21,7 +21,10 @@ import type { Usable } from "./messages.ts";
 const COUNTS_LATE_MILLIS = 30_000;
 const COUNTS_LATE_LOCAL_MILLIS = 5_000;
 
-/** Which versions this release can use: those that are valid together with its own regions. */
+/**
+ * Returns the check of whether this release can use a configuration version. The version must be valid with the
+ * deployed regions.
+ */
 export const usableBy = (env: Environment): Usable => ({
   compiled: env.MERIDIAN_SETTINGS_NAME ?? nameOfCompiled(writtenConfigOf(env)),
   errorOf({ settings }) {

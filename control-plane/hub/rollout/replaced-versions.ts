@@ -18,8 +18,8 @@ import { usedVersion } from "./own-version.ts";
 export const REPLACED_REASON = "a deployment replaced the applied version";
 
 /**
- * Which compiled settings the hub last started with, and the applied versions that deployments have replaced but that
- * could still return.
+ * What a hub remembers across deployments. `compiled` names the settings of its last start. `replaced` lists run-time
+ * versions that redeploying older settings would revive.
  */
 interface Deployed {
   readonly compiled: string;
@@ -27,8 +27,8 @@ interface Deployed {
 }
 
 /**
- * Ends the applied versions that must not return after a deployment, and returns the events that it logged. Call this
- * when a hub starts, before it receives events.
+ * Keeps a redeployment of old settings from reviving a version that was applied on top of them. Logs and returns the
+ * events that end such versions. Call this when a hub starts, before it receives events.
  */
 export function endReplacedVersions(
   ledger: Ledger,
@@ -59,7 +59,7 @@ export function endReplacedVersions(
   return ends;
 }
 
-/** The decisions that still put an applied version in use: at most one for all regions, and one canary per region. */
+/** The current activations of run-time versions: at most one for all regions, and one canary per region. */
 function activeDecisions(membership: MembershipState): readonly ActivationEvent[] {
   const canaries = [...activationsOf(membership).values()].filter(
     ({ trialSeconds: canarySeconds }) => canarySeconds !== undefined,
@@ -69,8 +69,8 @@ function activeDecisions(membership: MembershipState): readonly ActivationEvent[
 }
 
 /**
- * Logs the return to the compiled configuration. The event is dated just after the decision that it ends, so that later
- * decisions win, even those that this hub has not received yet.
+ * Ends the given activation by logging a switch back to the compiled configuration. The switch is dated 1 ms after the
+ * activation, so that later activations win, even those not received yet.
  */
 function end(
   ledger: Ledger,

@@ -302,8 +302,8 @@ interface CanaryBeginning {
   readonly at: EpochMillis;
   readonly counts: CountsByRegion;
   /**
-   * The meters' counts once all requests from before the canary had been reported. Only later requests count towards
-   * passing it.
+   * A second baseline, read once the meters have caught up with all requests from before the canary. The canary needs
+   * enough requests beyond this baseline to pass.
    */
   readonly settled?: CountsByRegion;
 }
@@ -317,7 +317,7 @@ class CanaryWatch {
     this.#ports = ports;
   }
 
-  /** The requests and errors since a canary began; undefined if the hub has not read them since it started. */
+  /** The counts of requests and errors during a canary; undefined if this instance of the hub has not read them yet. */
   countsOf({ dot }: Canary): CanaryCounts | undefined {
     return this.#latest?.activation === formatDot(dot) ? this.#latest.counts : undefined;
   }
