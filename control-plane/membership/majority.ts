@@ -9,7 +9,7 @@ import type { RegionSet } from "../purge/wire.ts";
 /** The number of regions that is more than half of `regions`. */
 export const majorityOf = (regions: number): number => Math.floor(regions / 2) + 1;
 
-/** The fewest hubs of which one belongs to every majority: at least half of them. */
+/** Half of `regions`, rounded up. Any group of that many hubs overlaps every majority. */
 export const quorumOf = (regions: number): number => Math.ceil(regions / 2);
 
 export const regionSet = (regions: readonly RegionId[]): RegionSet => [...regions].sort().join();

@@ -30,7 +30,7 @@ export const RETAINED_VERSION_CHARACTERS = 6 * MiB;
 
 export interface MembershipState {
   readonly events: readonly MembershipEvent[];
-  /** The ids of replaced logs, apart from those that a join in `events` names. There is one for each lost disk. */
+  /** The ids of hubs' logs that were lost and replaced. Join events in `events` may name further ones. */
   readonly replaced: readonly HubId[];
 }
 
@@ -73,7 +73,7 @@ const decisionsIn = <Of extends RegionDecision>({ events }: Events, ...kinds: re
     .filter((event): event is MembershipEvent & Of => (kinds as readonly string[]).includes(event.kind))
     .reduce<Decisions<Of>>(withDecision, new Map());
 
-/** Each region's current decision of the given kind. `drain` and `undrain` count as one kind. */
+/** Each region's latest event of the given kind, such as `shards`. `drain` and `undrain` count as one kind. */
 export const decisionsLike = (state: Events, { kind }: Pick<RegionDecision, "kind">): Decisions<RegionDecision> =>
   kind === "drain" || kind === "undrain" ? drainsOf(state) : decisionsIn(state, kind);
 
@@ -147,8 +147,8 @@ export function stateAfterDropping(
 export type CoveredState = MembershipState & { readonly vector: Vector };
 
 /**
- * Merges two hubs' states. Each follows from all events that its `vector` covers. An entry that one of them covers but
- * does not contain is no longer in effect.
+ * Merges two hubs' membership states. An event is dropped as obsolete if one state's `vector` covers it, but that
+ * state's `events` omit it.
  */
 export function mergedState(mine: CoveredState, theirs: CoveredState, own: HubId): MembershipState {
   const named = new Set(theirs.events.map(({ dot }) => formatDot(dot)));
@@ -175,7 +175,10 @@ export function withDecision<Of extends RegionDecision>(decisions: Decisions<Of>
   return current !== undefined && !isLater(event, current) ? decisions : new Map(decisions).set(event.region, event);
 }
 
-/** The date of a new decision about `region`: now, or right after the one that it overrides. */
+/**
+ * The timestamp for a new event about `region`, such as a drain. It is `now`, but always later than the region's event
+ * in `decisions`.
+ */
 export function decidedAt<Of extends RegionDecision>(
   decisions: Decisions<Of>,
   region: RegionId,

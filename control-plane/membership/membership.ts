@@ -9,7 +9,7 @@ import type { HubId } from "../purge/vector.ts";
 
 /**
  * The id of each region's current hub: the one that no other has replaced. `joins` may be in any order and repeated.
- * `before` lists ids that were replaced by joins which have been dropped.
+ * `before` lists further ids known to be replaced.
  */
 export function members(joins: readonly JoinEvent[], before: readonly HubId[] = []): ReadonlyMap<RegionId, HubId> {
   const replaced = replacedHubs(joins, before);
@@ -27,8 +27,8 @@ export function replacedHubs(joins: readonly JoinEvent[], before: readonly HubId
 }
 
 /**
- * The ids of a region's earlier logs that the joins of its hub `own` do not replace yet. If there are any, the hub
- * joins again.
+ * The ids of the earlier logs of `region` that its current hub, `own`, has yet to mark as replaced. The hub does so
+ * with another join event.
  */
 export function unreplaced(
   joins: readonly JoinEvent[],
