@@ -27,8 +27,8 @@ export interface TokenRecord {
    */
   readonly hosts?: readonly string[];
   /**
-   * The token's id at the hubs; absent unless it was created at run time. Only such tokens have `prefixes`, `tags`
-   * (`shop-*` is a wildcard) and times.
+   * The token's id at the hubs. Only tokens created at run time have an id, `prefixes` or `tags` (`shop-*` is a
+   * wildcard).
    */
   readonly id?: string;
   readonly prefixes?: readonly string[];
@@ -39,7 +39,10 @@ export interface TokenRecord {
   readonly expiresAt?: EpochMillis;
 }
 
-/** When a token was first created, before any rotation. Undefined unless it was created at run time. */
+/**
+ * When a token's name came into use; rotating the secret keeps this time. Undefined unless the token was created at run
+ * time.
+ */
 export const namedAt = (token: Pick<TokenRecord, "createdAt" | "firstCreatedAt">): EpochMillis | undefined =>
   token.firstCreatedAt ?? token.createdAt;
 
@@ -79,9 +82,9 @@ export function parseTokens(json: string): ParsedTokens {
 }
 
 /**
- * Parses the variable (`digest:expiry`) that defines `deploy`'s temporary token. With it, `deploy` purges and
- * prefetches a site before taking over its traffic, even if the user has no API token. Anyone who can set the variable
- * could also replace the code.
+ * Parses the variable (`digest:expiry`) that defines `deploy`'s temporary token. `deploy` uses the token to purge and
+ * prefetch a site before taking over its traffic. This adds no risk: anyone who can set the variable could also replace
+ * the code.
  */
 export function runTokenIn(variable = ""): TokenRecord | undefined {
   const [, sha256, expiry] = /^([0-9a-f]{64}):(\d+)$/.exec(variable) ?? [];

@@ -16,7 +16,7 @@ interface Rights {
 
 export const isWebhook = ({ scopes }: Rights): boolean => scopes.includes("webhook");
 
-/** A token's limits as the scopes of a purge. */
+/** Converts a token's allowed hosts, prefixes and tags into purge scopes. */
 export const scopesOfLimits = ({ hosts = [], prefixes = [], tags = [] }: Omit<Rights, "scopes">): Scope[] => [
   ...hosts.map((host) => ({ kind: "host", host }) as const),
   ...prefixes.map((prefix) => ({ kind: "prefix", prefix }) as const),
