@@ -15,7 +15,7 @@ export interface ServiceToken {
 /** The names under which a user sets a service token's id and secret, for error messages. */
 export type ServiceTokenNames = { readonly [Part in keyof ServiceToken]: string };
 
-/** The published client's options for a service token's id and secret. */
+/** The option names that `MeridianClient` uses for a service token. */
 export const OPTION_NAMES: ServiceTokenNames = { clientId: "access.clientId", clientSecret: "access.clientSecret" };
 
 /**

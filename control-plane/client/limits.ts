@@ -9,7 +9,7 @@ export const CLIENT_LIMITS = {
   clientPauseMillis: 500,
   /** The cap on the doubling pause between attempts. Only the relay retries often enough to reach it. */
   clientLongestPauseMillis: 10_000,
-  /** The longest `Retry-After` that the relay obeys. */
+  /** The longest `Retry-After` that `meridian relay` obeys when it forwards purges. */
   clientLongestRetryAfterMillis: 60_000,
   /** The longest `Retry-After` that a call waits for. Beyond it, the caller decides. */
   clientRetryAfterMillis: 30_000,
@@ -20,8 +20,8 @@ export const CLIENT_LIMITS = {
   /** Timeout for a refill, which the API ends after a minute. */
   clientRefillMillis: 90_000,
   /**
-   * How much longer a purge without `timeoutSeconds` waits if edges still hold long leases. It is the API's maximum
-   * timeout.
+   * The extra wait for a purge that edges' long leases still delay, unless the caller set `timeoutSeconds`. The API
+   * allows no longer wait.
    */
   clientEdgeLeasesSeconds: 60,
   /** How long a site's request waits for its purge. A purge is usually complete within 2.5 seconds. */

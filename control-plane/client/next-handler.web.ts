@@ -11,7 +11,7 @@ interface NextValue {
   headers?: Readonly<Record<string, unknown>>;
 }
 
-/** The methods of a cache handler that are extended. */
+/** The methods of Next's cache handler that `nextCacheHandler` overrides. */
 interface NextCache {
   get(key: string, ...context: unknown[]): Promise<{ readonly value?: NextValue | null } | null | undefined>;
   set(key: string, value: NextValue | null, ...context: unknown[]): Promise<void>;
@@ -125,7 +125,10 @@ function addTags(value: NextValue | null | undefined): void {
   if (value?.headers) value.headers = withTags(value.headers);
 }
 
-/** Whether `res.revalidate()` made this request. Any client can send the header, but not with the build's secret. */
+/**
+ * Whether `res.revalidate()` made this request. If so, `x-prerender-revalidate` holds Next's secret `previewModeId`,
+ * which visitors cannot forge.
+ */
 function isOnDemand(context: NextContext | undefined): boolean {
   const cache = runtime.__incrementalCache;
   const secret = (cache?.previewProps ?? cache?.prerenderManifest?.preview)?.previewModeId;

@@ -12,8 +12,8 @@ const PATH_TAG = /^_N_T_(.*?)(?:\/(?:page|layout))?$/;
 const TAG_HEADER = "edge-cache-tag";
 
 /**
- * The catch-all tag, for link prefetches and pages with too many tags. The cache handler purges it at every
- * revalidation by tag or path.
+ * A fallback tag that is purged whenever Next.js revalidates any tag or path. It marks responses that cannot carry
+ * their own tags: link prefetches, and pages with too many.
  */
 const ANY_TAG = "next-any";
 
@@ -69,7 +69,10 @@ export function purgeOfTags(
   };
 }
 
-/** The purge for `res.revalidate()`, by the key of the entry that it replaced. The Pages Router sends no tags. */
+/**
+ * Builds the purge for a page that `res.revalidate()` regenerated. Uses the page's `key` in Next's cache, because the
+ * Pages Router sends no tags.
+ */
 export function purgeOfPage(site: string, key: string): Omit<PurgeRequest, "dryRun"> {
   // Turns Next's cache key into a path. Newer versions put the route first, up to `/$`. The key of `/` is `/index`, and
   // that of `/index` is `/index/index`.
@@ -107,7 +110,7 @@ function pathsIn(tags: readonly string[]): string[] {
   return [...new Set(paths.map((path) => path.replace(/(?:\/[[(@]|[?#]).*$/, "") || "/"))];
 }
 
-/** The URL of a path below the site's address, which may end in Next's `basePath`. */
+/** Appends `path` to the URL `site`, keeping any `basePath` in `site`. */
 function urlAt(site: string, path: string): string {
   const url = new URL(site);
   url.pathname = `${url.pathname}/${path}`.replace(/\/+/g, "/").replace(/\/$/, "");

@@ -14,7 +14,7 @@ const INSTALL_MILLIS = 300_000;
 
 const require = createRequire(import.meta.url);
 
-/** What `readList` returns for this text. If it needs a package that cannot be installed, the list is refused. */
+/** Parses an input of the GitHub Action as a list. A table is refused if the CSV parser cannot be installed. */
 export const readInput = (text: string, options: ListOptions = {}): ReadList => readLines(text, options, readTable);
 
 function readTable(text: string, options: ListOptions): ReadList | undefined {
