@@ -15,8 +15,8 @@ const BATCH_SCOPES = 2_500;
 const BATCH_CHARACTERS = 1_000 * KiB;
 
 /**
- * If the API refuses URLs of this many sites from a table's secondary columns, those columns are assumed to hold
- * arbitrary links, not a few image hosts. All their URLs of other sites may then be dropped at once.
+ * A table's extra columns may link to sites that the token cannot purge. Once the API has refused this many such sites,
+ * all external links may be dropped at once, instead of site by site.
  */
 const FOREIGN_SITES = 5;
 

@@ -19,7 +19,7 @@ import { itemsOfValue, urlsInText } from "./values.ts";
 /** The number of rows that are sampled to recognise a table's layout. */
 export const SAMPLED_ROWS = 200;
 
-/** The warning for a tag, host or prefix that is skipped as a possible page title. */
+/** The warning for skipping text such as `Tag: news`, which looks like a scope but may be a page's title. */
 export const SCOPE_AS_TEXT =
   "what looks like a scope may be a title, so it is not taken; if it is meant, list it by itself";
 export const URL_IN_TEXT = "it is not taken, because it is no whole URL; if it is meant, list it by itself";
@@ -82,7 +82,10 @@ export class TableScopes {
   readonly #own: ReadonlySet<number>;
   readonly #hosts = new Set<string | undefined>([undefined]);
   readonly #columnsWithText = new Set<number>();
-  /** Tags, hosts and prefixes that may be page titles. They count only if their column has no free text. */
+  /**
+   * Cells such as `tag:news`, which could be scopes or page titles. They are purged only if their column has no free
+   * text.
+   */
   readonly #doubtful: { readonly cell: Cell; readonly items: readonly Item[] }[] = [];
 
   /** `names`: the column headings, if any. `sample`: the first rows. */
@@ -129,7 +132,10 @@ export class TableScopes {
     return isEmpty ? this.#withoutUrl(row, cells) : undefined;
   }
 
-  /** Refuses a row without a URL. An empty URL cell only warns: in a shop's export, a product may have no image. */
+  /**
+   * Handles a row without a URL. If the URL's cell is blank, as for a product without an image, the row is skipped with
+   * a warning. Otherwise the list is refused.
+   */
   #withoutUrl(row: ListPosition, cells: readonly Cell[]): ListRefusal | undefined {
     const own = cells.filter(({ column }) => this.#own.has(column));
     const isLeftEmpty = own.length > 0 && own.every(({ text }) => text.trim() === "");
@@ -149,8 +155,8 @@ export class TableScopes {
   }
 
   /**
-   * Parses a cell. The caller's default kind, such as `prefix`, applies only to the main columns, because it may widen
-   * the purge.
+   * Parses a cell. A default kind such as `prefix` applies only to the table's main URL columns. Elsewhere URLs stay
+   * URLs, so that a stray link cannot purge a whole prefix.
    */
   #itemsOf({ text, column }: Cell): Item[] | undefined {
     if (this.#own.has(column)) return itemsOfValue(text, this.#usual) ?? urlsInText(text);

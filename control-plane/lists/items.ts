@@ -4,7 +4,7 @@
 
 import { parseJson } from "../../config/runtime/parse-json.ts";
 
-/** The maximum levels of nested quotes that are removed, as for code in a spreadsheet's cell. */
+/** How many layers of quotes are stripped from a URL. For example, `"'/a'"` has two. */
 const NESTED_QUOTES = 4;
 /**
  * How far the search for a closing quote looks. Without this limit and `INNER_QUOTES`, a line of quotes takes quadratic
@@ -134,7 +134,7 @@ function endOfItem(text: string, start: number, depth: number): number {
   return end;
 }
 
-/** Whether a part is labelled `prefix:`, `tag:` or `host:`, and so may cover more than one URL. */
+/** Whether a piece of a list's line is labelled `prefix:`, `tag:` or `host:`, and so may cover several URLs. */
 export const isScope = (part: Item | LinePart): part is Item & { readonly label: string } =>
   part.kind !== "text" && part.kind !== "url" && part.label !== undefined;
 
@@ -203,8 +203,8 @@ const withoutLinks = (line: string): string =>
   line.replace(/\[(?:(https?:\/\/[^\s[\]]+)|[^[\]]*)\]\(((?:https?:\/)?\/(?:[^\s()]|\([^\s()]*\))*)\)/gi, "$2\t$1\t");
 
 /**
- * Git puts a name with unusual characters in quotes, and writes their bytes in octal (`core.quotePath`). A script may
- * have put the site's address before that.
+ * Converts a file name that Git has quoted (`core.quotePath`) to percent-encoding: `"caf\303\251"` becomes `caf%c3%a9`.
+ * Keeps any text before the opening quote, such as a site's address.
  */
 export function withoutGitQuotes(line: string): string {
   const [, before, name] = /^([^"]*)"((?:[^"\\]|\\[0-7]{3}|\\["\\])*)"$/.exec(line) ?? [];

@@ -18,7 +18,10 @@ export class LineScopes {
   readonly #options: ListOptions;
   readonly #scopes: ListScopes;
   readonly #sidesWithWords = new Set<Side>();
-  /** Scopes that may be page titles. They count only if no line has free text on the same side of its URL. */
+  /**
+   * Texts such as `tag:news` before or after a URL, which may be page titles. They are purged only if no line has free
+   * text in that position.
+   */
   readonly #doubtful: { readonly position: ListPosition; readonly item: Item; readonly side: Side }[] = [];
 
   constructor(options: ListOptions) {
@@ -69,8 +72,8 @@ export class LineScopes {
 }
 
 /**
- * Decides whether text such as `tag:news` beside a URL is to be purged, may be a page title, or is plain text.
- * `before`: the preceding part, if the scope follows the URL.
+ * Classifies text such as `tag:news` beside a URL: to be purged (`item`), perhaps a page title (`doubtful`), or plain
+ * `text`. If the text follows the URL, `before` is whatever directly precedes the text.
  */
 function useOf(scope: Item & LinePart, before: LinePart | undefined): "item" | "doubtful" | "text" {
   // The scope continues a title, as in `URL All about tag:news`.
@@ -80,6 +83,6 @@ function useOf(scope: Item & LinePart, before: LinePart | undefined): "item" | "
   return isPlain(scope) ? "doubtful" : "text";
 }
 
-/** Whether a part is text with a word, or a URL with one after it. */
+/** Whether a piece of a list's line contains ordinary words, such as `About us` or `/about About us`. */
 const hasWords = (part: LinePart): boolean =>
   !isScope(part) && (part.kind === "text" ? /\p{L}/u : /\s\P{L}?\p{L}|[,;|]\p{Lu}/u).test(part.text);

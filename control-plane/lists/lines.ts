@@ -13,8 +13,8 @@ import { urlOfLine, withWholeLines } from "./whole-lines.ts";
 const RECOGNISED_CHARACTERS = 4_096;
 
 /**
- * Formats that are refused as lists, each with its message. Logs and redirect rules would be misread: their paths are
- * not on the site of the URL beside them.
+ * Patterns of formats that are refused as lists, each with its message. In access logs and redirect rules, a path would
+ * wrongly get the host of the neighbouring URL.
  */
 const OTHER_FORMATS: readonly (readonly [sign: RegExp, why: string])[] = [
   [/[^\P{Cc}\t]/u, CONTROL_CHARACTERS],
@@ -79,8 +79,8 @@ export function readLines(text: string, options: ListOptions, readTable: TableRe
 }
 
 /**
- * Merges two readings of a text without a heading: the table's scopes, plus the URLs found line by line. An apparent
- * column separator may be part of a URL.
+ * Combines the results of parsing one text as a table and as plain lines. Adds the URLs that only `lines` has, because
+ * a supposed column separator may be part of a URL.
  */
 function withUrlsOf(table: ReadList, lines: ReadList): ReadList {
   if (table.kind === "invalid" || lines.kind === "invalid") return table;
@@ -92,7 +92,7 @@ function withUrlsOf(table: ReadList, lines: ReadList): ReadList {
   return { kind: "list", scopes: [...table.scopes, ...urls], warnings };
 }
 
-/** Whether a line has a definite item, not just a possible page title, and no ambiguous text. */
+/** Whether a line clearly names a URL, prefix, tag or host, and has no ambiguous text. */
 function isReadable(parts: readonly LinePart[]): boolean {
   const hasText = parts.some(({ kind }) => kind === "text");
   const isUnclearText = ({ text }: LinePart, index: number): boolean =>
@@ -105,7 +105,7 @@ function isReadable(parts: readonly LinePart[]): boolean {
   );
 }
 
-/** Whether a line looks like a table's row: it has a cell of text before an item, or a scope beside a URL. */
+/** Whether a line looks like a table's row, such as `Home,/index.html` or `/news,tag:news`. */
 function seemsRow(parts: readonly LinePart[], line: string): boolean {
   return parts.slice(1).some((part, index) => {
     const before = parts[index] as LinePart;

@@ -4,7 +4,7 @@
 
 import type { Item } from "./items.ts";
 
-/** An item's possible interpretations, the likeliest first. */
+/** The possible interpretations of one entry in a purge list, the likeliest first. */
 export type Readings = readonly [string, ...string[]];
 
 /**
@@ -25,7 +25,7 @@ export function urlReadings({ kind, text, rivals = [], isDelimited = false }: It
   return distinct([likeliest, text, ...others].flatMap((one) => beginningsOf(one, separators)).flatMap(spellings));
 }
 
-/** The parts of a text that looks like several items without a line end between them, as `cat` joins two files. */
+/** Splits URLs that have run together, such as `https://a.com/xhttps://a.com/y`. Empty if `text` has just one. */
 export function joinedUrls(text: string): readonly string[] {
   const parts = text.split(/(?<=[\p{L}\d/_.)-])(?=https?:\/\/)/iu);
   return parts.length > 1 ? parts : [];
@@ -45,7 +45,10 @@ function withoutNote(text: string): string {
   return word !== text || /[,;|]\d[\d.%]{0,20}$/.test(word) ? word.slice(0, separator) : word;
 }
 
-/** The text, whole and cut at each place where a URL may end. */
+/**
+ * Lists the URLs that `text` may stand for: the whole text, and versions cut off at a separator or trailing
+ * punctuation.
+ */
 function beginningsOf(text: string, separators: readonly RegExp[]): string[] {
   const whole = withoutEnd(text, /[\s,;|\p{Cf}]/u);
   const cuts = separators.map((separator) => withoutEnd(whole.split(separator, 1)[0] ?? "", /[,;|]/));

@@ -38,7 +38,7 @@ interface TableLayout {
   readonly sample: readonly TableRow[];
 }
 
-/** The scopes of a table; undefined if the text is none. */
+/** Extracts the scopes to purge from CSV or a similar table; undefined if `text` is not a table. */
 export function readTable(text: string, options: ListOptions): ReadList | undefined {
   const [layout] = DIALECTS.flatMap((dialect) => layoutOf(text, dialect) ?? []).sort(
     (a, b) =>

@@ -8,7 +8,10 @@ import { siteOf } from "./scopes.ts";
 const NEXT_ITEM = /[\s,;|]["'<]?(?=https?:\/\/|\/[^\s/])/i;
 const NEXT_URL = /[\s,;|]["'<]?(?=https?:\/\/)/i;
 
-/** Parses each line of an argument, cell or JSON string; undefined if any line is plain text. */
+/**
+ * Extracts the URLs, prefixes, tags or hosts from an argument, table cell or JSON string. Undefined if any of its lines
+ * names none.
+ */
 export function itemsOfValue(value: string, usual: ItemKind): Item[] | undefined {
   const lines = value.split("\n").filter((line) => line.trim() !== "");
   const items = lines.flatMap((line) => itemsOfOne(withoutGitQuotes(line.trim()), usual));
@@ -16,7 +19,10 @@ export function itemsOfValue(value: string, usual: ItemKind): Item[] | undefined
   return items.map((item) => ({ ...(item as Item), isDelimited: true }));
 }
 
-/** The URLs in a text such as `updated URL`; undefined if it has none, or other items too. */
+/**
+ * Extracts the URLs from prose such as `updated https://a.com/x`. Undefined if there are none, or if the text is
+ * ambiguous or has labels such as `tag:`.
+ */
 export function urlsInText(text: string): Item[] | undefined {
   const parts = partsOf(text, "url");
   const urls = parts.filter((part) => part.kind !== "text").filter((part) => /^https?:/i.test(part.text));
@@ -34,8 +40,8 @@ function itemsOfOne(value: string, usual: ItemKind): Item[] | undefined {
 }
 
 /**
- * Parses a value as one URL, or as several if that is likelier, as from `"$(cat list)"`. A purge takes both
- * interpretations.
+ * Splits a value into URLs, since `"$(cat list)"` passes several as one argument. If the split is uncertain, the other
+ * interpretation goes into `rivals`, and is purged too.
  */
 function urlsOfValue(value: string, kind: ItemKind): Item[] | undefined {
   const [path = ""] = value.split("?", 1);
