@@ -38,7 +38,7 @@ export function withChanged(
 export const includesChanges = (known: ChangeCount, other: ChangeCount): boolean =>
   known.hub === other.hub && known.count >= other.count;
 
-/** Whether a response with these scopes may have changed since it was stamped. */
+/** Whether any of a response's `scopes` may have changed since the region's change count was `stamp`. */
 export function mayHaveChanged(changes: RegionChanges, stamp: ChangeCount, scopes: readonly number[]): boolean {
   // mutant: changes-of-lost-logs
   if (stamp.hub !== changes.hub) return true;

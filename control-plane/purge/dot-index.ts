@@ -38,7 +38,10 @@ export class DotIndex {
     }
   }
 
-  /** Keys of all scopes that may have a dot beyond `vector`, each once, by hub and then in the order of its log. */
+  /**
+   * Returns the keys of the scopes that may have purges not covered by `vector`. Ordered by hub, then oldest purge
+   * first.
+   */
   beyond(vector: Vector): ReadonlySet<string> {
     const keys = new Set<string>();
     for (const [hub, list] of this.#byHub) {

@@ -84,9 +84,7 @@ export interface ShardsEvent extends Logged, Requested {
   readonly region: RegionId;
   /** Each shard's relative share of the keys. */
   readonly weights: readonly number[];
-  /**
-   * The weights in the configuration when the event was logged. A later deploy that changes them overrides the event.
-   */
+  /** The configured shard weights when this event was logged. Deploying different weights cancels the event. */
   readonly configured: readonly number[];
 }
 
@@ -163,8 +161,8 @@ export interface ActivationEvent extends Logged, Requested {
   readonly region: RegionId;
   readonly version: VersionId;
   /**
-   * Identifies the configuration that was compiled into the code when the event was logged. A later deploy that changes
-   * it overrides the event.
+   * Identifies the deployed configuration at the time of this activation. Deploying a different configuration cancels
+   * the activation.
    */
   readonly compiled: string;
   readonly reason?: string;
@@ -185,9 +183,7 @@ export type ControlEvent = PurgeEvent | RequestEvent | MembershipEvent;
  * condition.
  */
 export interface MinVersion {
-  /**
-   * Outdated entity tags, which a response must not have (weak comparison). Tags have no order, so there is no minimum.
-   */
+  /** Outdated ETags. A response is stored only if its ETag is none of these (weak comparison). */
   readonly notEtags?: readonly string[];
   /** The earliest acceptable `Last-Modified`. */
   readonly lastModified?: EpochMillis;

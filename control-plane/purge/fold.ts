@@ -23,8 +23,8 @@ export type FoldedInto = "host" | "subdomains" | "tags" | "everything";
 export const foldedInto = (host: string): FoldedInto => (host.startsWith("*.") ? "subdomains" : "host");
 
 /**
- * The minimum fractions of all purged scopes that a host must cover to replace them, tried in turn until some host
- * qualifies.
+ * Purged scopes are folded into a host only if that host has at least this share of all scopes. The thresholds are
+ * tried in turn.
  */
 const SHARES = [1 / 64, 1 / 1024, 0];
 
@@ -46,7 +46,10 @@ function allCoveringHosts(scope: Scope): readonly string[] {
   }
 }
 
-/** The folds that remove about `wanted` scopes. `scopes` has the oldest first. Empty if no host covers two of them. */
+/**
+ * Plans how to save about `wanted` scopes by replacing groups of them with their host. Pass `scopes` oldest first.
+ * Returns no folds if no two scopes share a host or parent domain.
+ */
 export function planFolds(scopes: readonly Scope[], wanted: number): readonly Fold[] {
   const covering = scopes.map(coveringHosts);
   const present = new Set(scopes.flatMap((scope) => (scope.kind === "host" ? [scope.host] : [])));

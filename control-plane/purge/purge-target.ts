@@ -61,12 +61,12 @@ export function probesOf(scope: Scope, canonicalUrls: (url: string) => readonly 
   }
 }
 
-/** A prefix scope's look-up key, cut at the same depth as targets. */
+/** The key under which a purged prefix is indexed: the prefix, cut to `SCOPE_DEPTH` path segments. */
 function prefixProbe(prefix: string): string {
   return prefix.slice(0, prefixEnds(prefix).at(-1));
 }
 
-/** A host scope's look-up key; a `*.` host is cut from the left at the same depth as targets. */
+/** The key under which a purged host is indexed. A `*.` host keeps only its last `SCOPE_DEPTH` labels. */
 function hostProbe(host: string): string {
   if (!host.startsWith("*.")) return host;
   const labels = host.slice(2).split(".");

@@ -33,7 +33,9 @@ export function namedBy({ url, tags, prefixes, hosts }: PurgeTarget): (isListed:
 
 const hashOfProbe = (probe: string): number => hash32(probe, 1);
 
-/** Both schemes have the same hashes, so that a URL without one takes no more room. */
+/**
+ * Hashes a URL's host and path, and each query parameter. The scheme is ignored, so HTTP and HTTPS share their hashes.
+ */
 function hashesOfUrl(url: string): readonly number[] {
   const query = url.indexOf("?");
   const path = hash32(url.slice(url.indexOf("//"), query < 0 ? url.length : query));

@@ -12,7 +12,7 @@ import { PURGE_LIMITS } from "./limits.ts";
 import type { PurgeTarget } from "./purge-target.ts";
 import { endOf, isNewEnough, type Settle, type Version } from "./settle.ts";
 
-/** How far nodes' clocks may differ for settle times. A settle time that ended longer ago is ignored. */
+/** The allowance for clock skew in settle times. A node ignores a settle time that ended more than this long ago. */
 export const SETTLE_SKEW_MILLIS = 60_000;
 
 interface Window {
@@ -34,7 +34,9 @@ export class SettleWindows {
     this.#folded = folded;
   }
 
-  /** Opens a window for each look-up key of a purged scope. */
+  /**
+   * Starts a purge's settle time, which suspends storing. `probes` lists the affected URLs, prefixes, tags or hosts.
+   */
   open(kind: string, probes: readonly string[], settle: Settle, now: EpochMillis): void {
     if (now >= endOf(settle) + SETTLE_SKEW_MILLIS) return;
     const until = epochMillis(now + settle.seconds * 1000);
@@ -45,8 +47,8 @@ export class SettleWindows {
   }
 
   /**
-   * The end of the latest window that forbids storing this response; undefined if it may be stored. `fetchedAt`: when
-   * its fetch began, by this node's clock. Without windows this costs nothing.
+   * Checks whether a purge's settle time forbids storing a response. Returns when the ban ends, or undefined if there
+   * is none. `fetchedAt`: when the fetch began, by this node's clock.
    */
   settles(target: PurgeTarget, fetchedAt: EpochMillis, version: Version): { readonly until: EpochMillis } | undefined {
     if (this.#count === 0) return undefined;
@@ -74,7 +76,7 @@ export class SettleWindows {
     this.#count += open.length - known.length;
   }
 
-  /** Replaces windows by ones over the hosts that cover them, until a quarter of the limit is free. */
+  /** Saves memory by merging running settle times into one per host. Aims at three quarters of `#max`. */
   #fold(now: EpochMillis): void {
     while (this.#count > this.#max) {
       const keys = [...this.#windows.keys()];
@@ -98,8 +100,8 @@ export class SettleWindows {
   }
 
   /**
-   * Replaces all windows under these keys by one, which closes when the last of them would, but at `max` at the
-   * latest.
+   * Merges the settle times of the scopes `keys` into one for the wider scope `by`. The merged time ends with the last
+   * of them, capped at `max`.
    */
   #replace(keys: readonly string[], by: string, max = this.#latest): void {
     let until = epochMillis(0);
@@ -112,7 +114,7 @@ export class SettleWindows {
     this.#add(by, { until: epochMillis(Math.min(until, max)) });
   }
 
-  /** Removes windows that no fetch in flight can match any more. */
+  /** Removes settle times that ended before any running fetch began. */
   #sweep(now: EpochMillis): void {
     for (const [key, windows] of this.#windows) {
       const open = windows.filter(({ until }) => until + LIMITS.requestBudgetMillis > now);
@@ -140,7 +142,7 @@ const keysOf = ({ url, tags, prefixes, hosts }: PurgeTarget): readonly string[] 
   ...hosts.map((host) => `host ${host}`),
 ];
 
-/** Parses a window's key into a scope. The result is only good for finding its hosts. */
+/** Parses a key such as `url https://h/a` into a scope, good only for finding the host. */
 function scopeOf(key: string): Scope {
   const space = key.indexOf(" ");
   const kind = key.slice(0, space);

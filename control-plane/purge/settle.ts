@@ -61,8 +61,8 @@ export function newSettles(before: Settles | undefined, now: Settles | undefined
 }
 
 /**
- * Caps settle times that are folded into everything. **Decided**: they stop all storing for half a minute at most. A
- * lagging replica's response may then be stored, but caching nothing for ten minutes would do more harm.
+ * Caps settle times at half a minute, for a fold that applies them to all responses. **Decided**: risking a lagging
+ * replica's old response is better than caching nothing for ten minutes.
  */
 export function shortened(settles: Settles): Settles {
   const max = seconds(PURGE_LIMITS.settleEverythingSeconds);
@@ -70,7 +70,7 @@ export function shortened(settles: Settles): Settles {
   return Object.fromEntries(Object.entries(settles).map(([hub, list]) => [hub, list.map(short)]));
 }
 
-/** When a settle time ends for a node that learned of it at once, by its hub's clock. */
+/** The earliest end of a settle time: the purge's timestamp plus the duration. */
 export const endOf = ({ at, seconds: duration }: Settle): EpochMillis => epochMillis(at + duration * 1000);
 
 function pruned(ours: readonly Settle[], theirs: readonly Settle[]): readonly Settle[] {
@@ -94,7 +94,10 @@ function longest(settles: readonly Settle[]): readonly Settle[] {
 
 const byEnd = (one: Settle, other: Settle): number => endOf(other) - endOf(one) || other.counter - one.counter;
 
-/** Whether a response of this version may be stored during a settle time. */
+/**
+ * Whether a response's `ETag` and `Last-Modified` satisfy `minVersion`, which permits storing during a settle time.
+ * False without `minVersion`.
+ */
 export function isNewEnough(minVersion: MinVersion | undefined, { etag, lastModified }: Version): boolean {
   if (minVersion === undefined) return false;
   const { notEtags, lastModified: min } = minVersion;

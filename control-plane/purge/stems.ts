@@ -29,8 +29,8 @@ interface Kind {
 }
 
 /**
- * The largest group of tags with a common stem; undefined if it is below `MIN_SHARE`. A longer stem is preferred if it
- * covers a third of the group.
+ * The largest group of tags with a common stem; undefined if it has less than `MIN_SHARE` of all tags. Narrows the
+ * group to a longer stem if at least a third of its tags remain.
  */
 export function commonestKind(tags: readonly string[]): Kind | undefined {
   const stems = tags.map((tag) => stemsOf(tag.toLowerCase()));

@@ -2,7 +2,10 @@
 // Joining vectors takes maxima, so it is commutative, associative and idempotent: loss, repetition and order of
 // messages do not matter.
 
-/** A hub and the incarnation of its log, `<region>.<incarnation>`: a log that was lost never reuses a number. */
+/**
+ * The id of a hub's log: its region and a random suffix, such as `weur.k3f9x2`. A replacement log gets a new id, so
+ * dots stay unique.
+ */
 export type HubId = string;
 
 export const regionOf = (hub: HubId): string => hub.slice(0, hub.indexOf("."));

@@ -23,14 +23,14 @@ export interface ScopeLimit {
 
 const LIMIT: ScopeLimit = { scopes: OWED_SCOPES, bytes: OWED_BYTES };
 
-/** The fraction of the limit that a list fills after widening, so that the next scope does not widen it again. */
+/** An overlong list of scopes is shrunk to this fraction of its maximum size, leaving room for further scopes. */
 const WIDENED_TO = 3 / 4;
 
 /** The approximate size of scopes as JSON. */
 export const bytesOf = (scopes: readonly Scope[]): number =>
   scopes.reduce((sum, scope) => sum + scopeKey(scope).length + 20, 0);
 
-/** Whether a scope is a prefix, a host or everything, and so may cover unchanged responses. */
+/** Whether a scope is a prefix, a host or everything: the kinds that widening produces. */
 export const isWide = ({ kind }: Scope): boolean => kind !== "url" && kind !== "tag";
 
 /**
