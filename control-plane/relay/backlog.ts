@@ -16,7 +16,9 @@ import { isWide, siteOf } from "./sites.ts";
  */
 export const RELAY_BACKLOG_PURGES = 100_000;
 const BACKLOG_CHARACTERS = 32 * MiB;
-/** How many more purges a full backlog takes. These are the whole-host purges that replace newly arriving ones. */
+/**
+ * The reserve beyond `RELAY_BACKLOG_PURGES`. It holds the whole-host purges that replace new ones after an overflow.
+ */
 const WIDENED_PURGES = 1_000;
 /** The maximum number of refused purges that the relay keeps for its next start, which may have a better token. */
 export const RELAY_REFUSED_PURGES = 10_000;
@@ -29,8 +31,8 @@ const BATCH_CHARACTERS = 400 * KiB;
 /** The pause before retrying a single purge that has failed for an unknown reason. */
 const SUSPECT_MILLIS = 30_000;
 /**
- * The maximum number of batches of whole hosts or everything that are sent in a row: one for each kind and severity. A
- * backlog that stays full would otherwise send nothing else.
+ * Purges of whole hosts or everything go first, but for at most this many consecutive batches: one per kind and
+ * severity. An overflowing backlog would otherwise send nothing else.
  */
 const WIDE_BATCHES = 4;
 
@@ -48,17 +50,17 @@ interface Waiting {
   readonly purge: Purge;
   /** When the purge first arrived. */
   readonly arrivedAt: EpochMillis;
-  /** The sequence number of the purge's latest arrival. */
+  /** The sequence number of the site's latest request for this purge. */
   readonly arrival: number;
 }
 
 /** A batch that is under way or has failed. */
 interface Formed {
-  /** When the batch may be sent again. */
+  /** The earliest time for sending these purges again. */
   readonly dueAt: EpochMillis;
   /** When the batch's oldest purge arrived. */
   readonly arrivedAt: EpochMillis;
-  /** The sequence number of the last purge that arrived before the batch was formed. */
+  /** The backlog's count of received purges when these ones were grouped for sending. */
   readonly arrival: number;
 }
 
@@ -91,7 +93,7 @@ export class Backlog {
     return [...this.#refused.values(), ...[...this.#formed.keys()].flat(), ...waiting];
   }
 
-  /** The total length of all purges' keys. */
+  /** The total length of all purges as text (`keyOf`). */
   get characters(): number {
     return this.#characters;
   }
@@ -214,8 +216,8 @@ export class Backlog {
   }
 
   /**
-   * Removes the purges that a delivered wide batch covers. Those that arrived after number `last` stay: their pages may
-   * have changed after that batch took effect.
+   * Removes the queued purges that are redundant because the API accepted `wide`, a purge of whole hosts or everything.
+   * Purges that arrived after number `last` stay, since their pages may have changed later.
    */
   #removeCovered(wide: Batch, last: number): void {
     const keys = new Set(wide.map(keyOf));

@@ -14,12 +14,12 @@ export interface Health {
   readonly unsent: number;
   /** How long the oldest unsent purge has waited; 0 if there is none. */
   readonly oldestUnsentSeconds: number;
-  /** Purges that the API has refused, and that wait for a restart. */
+  /** Purges that the API has refused. The relay retries them at its next start, perhaps with a better token. */
   readonly refused: number;
 }
 
 /**
- * Whether a request is a health check. A GET from a web page does not count, even if only its `Referer` reveals that.
+ * Whether a request is a health check. Requests from web pages, recognised by headers such as `Referer`, never count.
  */
 export const isHealthCheck = ({ method, target, headers }: RequestHead): boolean =>
   (method === "GET" || method === "HEAD") &&

@@ -21,7 +21,7 @@ export interface ListenAddress {
 export interface RelayResponse {
   readonly status: number;
   readonly text: string;
-  /** The media type, if the line is for programs. */
+  /** The body's media type; plain text if absent. */
   readonly type?: "application/json";
 }
 

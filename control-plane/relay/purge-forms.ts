@@ -24,7 +24,10 @@ export const PURGE_METHODS: readonly string[] = ["PURGE", "BAN", "PURGEKEYS", "P
 
 /** Headers with plain lists of tags. */
 const LIST_HEADERS: readonly string[] = ["xkey", "xkey-purge", "xkey-softpurge", "surrogate-key"];
-/** Headers that list tags as a regular expression. With the method PURGETAGS, they hold plain lists. */
+/**
+ * Request headers that name the tags to purge as a regular expression, such as `a|b`. PURGETAGS requests put plain
+ * lists there instead.
+ */
 const PATTERN_HEADERS: readonly string[] = [
   ...["cache-tags", "purge-cache-tags", "x-cache-tags", "x-cache-tags-pattern"],
   ...["apiplatform-ban-regex", "x-magento-tags-pattern"],

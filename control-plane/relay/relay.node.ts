@@ -32,9 +32,9 @@ export interface RelayOptions {
   readonly endpoint: RelayEndpoint;
   /** The hosts that visitors use, if they were given. */
   readonly sites: readonly string[];
-  /** The host at which visitors reach the local run, if the relay purges that. */
+  /** The host of the local run's front door; absent when purging a deployed CDN. */
   readonly frontDoor?: string | undefined;
-  /** The folder for the journal. */
+  /** The folder in which unsent purges are saved. */
   readonly state: string;
   readonly log: RelayLog;
   /** For tests: how long the start waits for the check of the token. */
@@ -43,7 +43,7 @@ export interface RelayOptions {
 
 export interface RunningRelay {
   readonly address: ListenAddress;
-  /** Sends for up to a few more seconds, and stops listening. What is left stays in the journal. */
+  /** Keeps sending queued purges for a few seconds at most, then stops listening. Unsent purges stay on disk. */
   stop(): Promise<void>;
 }
 
@@ -114,7 +114,7 @@ class Relay {
   readonly #journal: Journal;
   readonly #sender: Sender;
   readonly #stopping = new AbortController();
-  /** The purges that wait for the next write, and whether it has succeeded. */
+  /** The purges for the next write to disk. `isStored` resolves to whether that write succeeded. */
   #writing: { readonly purges: Purge[]; readonly isStored: Promise<boolean> } | undefined;
   #lines: Bucket | undefined;
   #omittedLines = 0;

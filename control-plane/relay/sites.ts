@@ -52,7 +52,7 @@ export function siteOf(scope: Scope): Scope | undefined {
   return wholeHost(textOf(scope).split("/")[2] as string);
 }
 
-/** Whether a scope is a whole host or everything, as those of `widened` are. */
+/** Whether a scope purges a whole host or everything. */
 export const isWide = (scope: Scope): boolean =>
   scope.kind === "everything" || (scope.kind === "prefix" && /^\/\/[^/]+\/$/.test(scope.prefix));
 

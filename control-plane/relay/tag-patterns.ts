@@ -10,11 +10,14 @@ const START = String.raw`\(\^\|\\?,\)`;
 /** Matches what follows a tag: `(,|$)`, `($|\,)` or `(,.+)?$`. */
 const END = String.raw`(?:\(\\?,\|\$\)|\(\$\|\\?,\)|\(,\.\+\)\?\$)`;
 
-/** Drupal's `a|b` and `a b`. */
+/** Matches tags separated by bars or spaces, as Drupal sends them: `a|b` or `a b`. */
 const BARE = new RegExp(`^(${TAGS})$`);
 /** FOSHttpCache's `(^|,)(a|b)(,|$)` and its older `(a|b)(,.+)?$`, and API Platform's `(a|b)($|\,)`. */
 const GROUPED = new RegExp(String.raw`^(?:${START})?\((${TAGS})\)${END}$`);
-/** One part of Magento's `((^|,)a(,|$))|((^|,)b(,|$))`. Older releases of API Platform omit the brackets of a single one. */
+/**
+ * Matches one tag in Magento's pattern `((^|,)a(,|$))|((^|,)b(,|$))`. The outer brackets are optional, because older
+ * API Platform releases omit them around a lone tag.
+ */
 const DELIMITED = new RegExp(String.raw`(?:\(${START}(${TAG})${END}\)|${START}(${TAG})${END})(?:\|(?!$)|$)`, "gy");
 
 /** The tags that a pattern lists; undefined if it is another regular expression. */

@@ -18,8 +18,8 @@ const OF_TOKEN: readonly string[] = ["token-missing", "token-unknown", "token-ex
 const ONLY_HOSTS = /^the token is limited to [^\s/]+(?:, [^\s/]+)*$/;
 
 /**
- * The body of the dry run that tests the token. Without sites it has no scope and is invalid, but the API checks the
- * token first.
+ * Builds a dry-run purge of the hosts in `sites`, to test the token. An empty list makes the request invalid, but the
+ * API checks the token first.
  */
 export const probeOf = (sites: readonly string[]): PurgeRequest => ({
   dryRun: true,
@@ -46,8 +46,8 @@ export function verdictOf(sites: readonly string[], reply: ApiReply): TokenVerdi
 }
 
 /**
- * The verdict if the token may not purge all of a site. The token is refused only if it is limited to other hosts:
- * otherwise it may still purge some prefixes, tags or another site.
+ * Judges a token that may not purge all of `sites`. Returns `refused` if the token is limited to entirely different
+ * hosts. Otherwise returns `limited`, since some purges may still work.
  */
 function verdictOfLimits(sites: readonly string[], problem: Problem): TokenVerdict {
   const errors = Array.isArray(problem.errors) ? problem.errors : [];
