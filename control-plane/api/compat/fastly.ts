@@ -78,7 +78,8 @@ export function fastlyProblem(what: ApiProblem): {
 }
 
 /**
- * Turns the JSON pointer `/tags/3` into the error prefix `surrogate key 3: `. Any other pointer gives an empty prefix.
+ * Turns the JSON pointer `/tags/3` into the error prefix `surrogate key 3: `. Other pointers give no prefix, because
+ * their requests purge only one target.
  */
 const errorPrefix = (pointer: string): string =>
   pointer.replace(/^\/tags\/(\d+)$/, "surrogate key $1: ").replace(/^\/.*$/, "");
