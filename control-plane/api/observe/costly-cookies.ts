@@ -93,7 +93,8 @@ const isDecided = (name: string, route: Route | undefined): boolean =>
     [...route.bypassCookies, ...(route.ignoreCookies ?? [])].some((pattern) => matches(pattern, name)));
 
 /**
- * Whether a cookie still causes misses. If the route ignores unknown cookies, only misses without a comparison count.
+ * Whether a cookie still causes misses. If the route ignores unknown cookies, comparisons do not count, because they
+ * predate that setting.
  */
 const stillCosts = ({ misses, notCompared, asLogin }: CostlyCookie, route: Route | undefined): boolean =>
   route?.sameForAll || route?.unknownCookies === "ignore" ? notCompared + asLogin > 0 : misses > 0;

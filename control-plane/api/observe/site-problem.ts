@@ -54,7 +54,10 @@ export const failuresOf = (counted: { readonly errors: number; readonly clientEr
 interface Row extends NonNullable<TopCounts["latest"]> {
   readonly site: string;
   readonly path: string;
-  /** The number of requests for the URL in the minutes before its latest response. */
+  /**
+   * The number of requests for the URL in the minutes before its latest response. `weight` is that number, decayed to
+   * the present.
+   */
   readonly recent: number;
   readonly weight: number;
   readonly failedInRow: number;
@@ -78,8 +81,8 @@ const errorsOf = ({ failedInRow, recent }: Row): number => Math.min(failedInRow,
 const isWorkingPage = ({ hasWorked, content }: Row): boolean => hasWorked && content === "page";
 const failsForAll = ({ status }: Row): boolean => !isRefusal(status);
 /**
- * How many of a URL's recent requests count as failed. After `REPEATED` errors in a row, even the earlier successes do,
- * unless the error is a refusal such as 403.
+ * How many of a URL's recent requests count as failed. After `REPEATED` errors in a row, all do, because the URL would
+ * fail its earlier visitors too. Refusals such as 403 count only as themselves.
  */
 const failedOf = (row: Row): number =>
   row.weight * (failsForAll(row) && row.failedInRow >= REPEATED ? 1 : Math.min(1, errorsOf(row) / row.recent));
@@ -100,7 +103,10 @@ function withoutOneClient(rows: readonly Row[]): readonly Row[] {
   return rows.map((row) => (excused.has(row) ? { ...row, weight: servedOf(row), failedInRow: 0 } : row));
 }
 
-/** Describes a URL's latest response in a sentence. The sentence adds a reason only if no route matched. */
+/**
+ * Describes a URL's latest response in a sentence. The only cause that it names is `no-route`: other causes merely say
+ * why an error was not cached.
+ */
 const describeResponse = ({ site, path, status, cause }: Row): string =>
   `${site}${path} responds with ${status}${cause === "no-route" ? `: ${explainCause(cause).text}` : ""}.`;
 
@@ -120,7 +126,7 @@ function failingForVisitors(rows: readonly Row[], hasPages: boolean): Row[] {
   return failing.filter((row) => row.status >= 500 || (!MADE_UP.test(row.path) && (row.hasWorked || isVisited(row))));
 }
 
-/** Returns a host's failing URLs, the worst first. Empty unless most recent requests have failed. */
+/** Returns a host's failing URLs, the worst first. Empty unless recent failures outweigh recent successes. */
 function failingMajority(rows: readonly Row[], servedPerListed: number, now: EpochMillis): Row[] {
   const hasPages = rows.some(isWorkingPage);
   // Files are ignored: an error page still loads its files, whose successes would outweigh it.
