@@ -19,7 +19,10 @@ export const prefetchLineSchema = z
   .discriminatedUnion("kind", [
     z.object({
       kind: z.literal("began"),
-      /** The number of URLs to prefetch, including those from sitemaps. */
+      /**
+       * The number of URLs to prefetch, including those from sitemaps. Each is fetched in `regions` regions. This API
+       * request makes `visits` of those fetches.
+       */
       urls: count,
       regions: count,
       visits: count,
