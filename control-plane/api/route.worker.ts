@@ -87,8 +87,8 @@ const admitting =
   };
 
 /**
- * The error response for an invalid query. A repeated parameter is invalid, because either value might be the intended
- * one.
+ * The error response for an invalid query. **Decided: a repeated parameter is refused**, because either value might be
+ * the intended one.
  */
 function invalidQuery({ req }: Context, { issues: [issue] }: z.ZodError): Response {
   const name = issue?.path.join(".") ?? "";
