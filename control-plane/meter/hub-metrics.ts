@@ -22,7 +22,8 @@ export const hubMetrics = (hub: HubState | undefined): ScrapedMetrics => ({
 
 /**
  * How long a purge took to become complete; 0 if it is incomplete. A hub may set `completeAt` only when the receipt is
- * first read. So the time ends sooner if all regions had applied the purge and old leases had expired.
+ * first read. So the time ends sooner if all regions had applied the purge, and any leases from before a region was
+ * added or removed had expired.
  */
 function timeToComplete({ acceptedAt, appliedAt, completeAt, earlierLeasesUntil = acceptedAt }: Receipt): number {
   if (completeAt === undefined) return 0;
