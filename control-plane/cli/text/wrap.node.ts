@@ -82,7 +82,10 @@ export function wrapProse(line: string, columns: number): string[] {
   return [...lines, current];
 }
 
-/** Splits a line at its spaces, but keeps each match of `PHRASE`, such as a command, in one piece. */
+/**
+ * Splits a line at its spaces, but keeps each match of `PHRASE`, such as a command, in one piece. Colour codes contain
+ * no spaces, so removing them keeps the spaces in order.
+ */
 function wordsOf(line: string): string[] {
   const plain = line.replace(COLOUR, "");
   const gaps = plain.replace(PHRASE, (phrase) => phrase.replaceAll(" ", "\n")).match(/[ \n]/g) ?? [];
