@@ -20,7 +20,10 @@ export const isFromZoneCache = ({ headers }: Head): boolean =>
 /** Whether Cloudflare has responded with a challenge, instead of the server. */
 export const isChallenged = ({ headers }: Head): boolean => isChallenge((name) => headers[name]);
 
-/** Matches Cloudflare's default Browser Cache TTL, which replaces a shorter or missing `max-age`. */
+/**
+ * Matches Cloudflare's default Browser Cache TTL, which replaces a shorter or missing `max-age`. Other values cannot be
+ * told from the origin's own.
+ */
 const FOUR_HOURS = /^\s*max-age=14400\s*$/i;
 
 const directivesOf = ({ headers }: Head): string[] => headers["cache-control"]?.split(",") ?? [];
