@@ -320,8 +320,8 @@ export class Counters {
   /**
    * Returns the next message of counts for `to`, or undefined if there is nothing to send. The same message is returned
    * until `acknowledge` confirms it. Meanwhile other recipients get undefined, because they could not detect a
-   * duplicate. A message has at most `max` series. Its `responses`, and each list in its `tops`, are limited to `max /
-   * 3`.
+   * duplicate. A message has at most `max` series. Its `responses`, and each list in its `tops`, are limited to a third
+   * of `max`.
    */
   takeDeltas(to: Recipient = "meter", max: number = MAX_PUSHED_SERIES + 1): MeterPush | undefined {
     if (this.#unacknowledged !== undefined)
