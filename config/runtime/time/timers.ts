@@ -63,8 +63,8 @@ export class Timers {
   /** The pending callbacks, by their due time. */
   readonly #due = new Map<number, Set<() => void>>();
   /**
-   * The pending native timers, by their due time. They are few: each is due at a different millisecond, at most
-   * `TICK_MILLIS` ahead.
+   * The pending native timers, by their due time. They are few: each is due at a different millisecond, at most `#tick`
+   * milliseconds ahead.
    */
   readonly #native = new Map<number, DueReadings>();
   #nextNativeAt = Number.POSITIVE_INFINITY;
