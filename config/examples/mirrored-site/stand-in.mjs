@@ -2,7 +2,7 @@
 
 import { createServer } from "node:http";
 
-/** The paths at which the stand-in site responds with 500. */
+/** The paths at which the stand-in site responds with 500. `mirrored` has the mirrors' files, by path. */
 export const failing = new Set();
 export const mirrored = new Map();
 
