@@ -116,8 +116,8 @@ export function configOfVersion(
 
 /**
  * Names the bypass routes of `next` that cannot have cached responses (`VersionContent.neverCached`). Such a route had
- * none in `before`, and has taken over no URLs from a caching route. On all other bypass routes, writes must still
- * invalidate old responses, which a later version could serve again.
+ * none in `before`, and has taken over no URLs from a route that may have cached them. On all other bypass routes,
+ * writes must still invalidate old responses, which a later version could serve again.
  */
 export function neverCachedRoutes(before: Config, next: Config): string[] {
   const mayBeStored = ({ mode, wasCached }: Route): boolean => mode === "cache" || wasCached === true;
