@@ -10,7 +10,7 @@ export const DASHBOARD_LIMITS = {
    * Object requests an hour.
    */
   dashboardIdleRegionMillis: 30_000,
-  /** The timeout of an API request. Later data would be outdated. */
+  /** The timeout of an API request: as long as five refreshes of the page. Later data would be outdated. */
   dashboardResponseMillis: 10_000,
   /**
    * The period over which current rates are averaged. Regions report in batches, so rates over a shorter period would
@@ -46,7 +46,10 @@ export const DASHBOARD_LIMITS = {
    * screen.
    */
   topRows: 10,
-  /** How many rows the URL table shows. Its search finds the rest. */
+  /**
+   * How many rows the URL table shows. Its search finds the rest. `versionRows` limits the list of configuration
+   * versions.
+   */
   urlRows: 20,
   versionRows: 4,
   /**

@@ -68,8 +68,8 @@ export function labelSides(points: readonly (readonly [x: number, y: number])[])
 }
 
 /**
- * The Equal Earth projection (Šavrič, Patterson and Jenny 2018), in globe radii with y upward. Written by hand, because
- * importing d3-geo would add kilobytes to the page.
+ * The Equal Earth projection (Šavrič, Patterson and Jenny 2018), in globe radii with y upward. d3-geo draws the land in
+ * the same projection, but importing it here would add kilobytes to the page.
  */
 export function equalEarth({ latitude, longitude }: Coordinates): readonly [x: number, y: number] {
   const [a1, a2, a3, a4] = [1.340264, -0.081106, 0.000893, 0.003796];

@@ -14,7 +14,7 @@ export interface OpenReceipt {
 
 /**
  * Updates the dialog's receipt, `open`, from the same purge's entry in the list of purges. If that entry omits scopes,
- * `open` keeps its own scopes and signature.
+ * `open` keeps its own scopes and signature, because the entry's signature covers only the shortened receipt.
  */
 export function withProgress(open: OpenReceipt, listed: Purge): OpenReceipt {
   const { purge } = open;
