@@ -11,8 +11,8 @@ export const LATENCY_LIMITS = {
    */
   latencySamples: 10_000,
   /**
-   * The maximum number of probes per place that imitate a visit's first request. Each needs a pause beforehand, so they
-   * are few.
+   * The maximum number of probes per place that imitate a visit's first request. Each needs a pause beforehand, so
+   * there are just enough to compare two runs.
    */
   latencyVisits: 12,
   /** How long a probe waits for a response's head, and for the next part of its body. */

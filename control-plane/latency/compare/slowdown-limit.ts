@@ -62,6 +62,7 @@ const BUSIER = 0.2;
 
 /**
  * Whether the measuring machine could have caused a slowdown: it was saturated, or much busier than in the earlier run.
+ * A local run alone uses about a third of two cores.
  */
 export const isMachineToBlame = (
   before: { readonly machineBusy: number },
