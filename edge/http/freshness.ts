@@ -190,8 +190,8 @@ function mayBeLive(part: StreamPart | undefined, { source }: Lifetime, policy: P
 }
 
 /**
- * The lifetime of a cacheable response if the origin gives none: the route's default, or else a guess from
- * `Last-Modified`.
+ * The lifetime of a cacheable response if the origin gives none: the route's default, or else, for a static file, a
+ * guess from `Last-Modified`.
  */
 function assumedLifetime(response: DatedResponse, policy: Policy): Lifetime {
   const { status, headers } = response;
@@ -265,7 +265,7 @@ export function isFreshWithoutRoute(response: DatedResponse, policy: Policy, url
 /**
  * Whether a cacheable response may belong to a secret or single-use link, such as an email's confirmation link. True
  * for a rendered response that is fresh only because of the route's settings. Under `pageSeconds`, all HTML counts as
- * rendered.
+ * rendered. Only further visitors show that such a URL is public.
  */
 export function mayBeLink(response: DatedResponse, policy: Policy, url: string): boolean {
   const isAnyPage = policy.pageSeconds !== undefined && isHtml(response.headers.get("content-type"));

@@ -142,8 +142,9 @@ export function policyOf(route: Route, maxRetentionSeconds: number): Policy {
 const policies = new WeakMap<Route, Policy>();
 
 /**
- * When a response had age 0: `responseAt` minus its `Age` and the duration of the fetch (RFC 9111 section 4.2.3).
- * `Date` is ignored, as that section allows. Otherwise nothing from an origin with a slow clock would be fresh.
+ * When a response had age 0: `responseAt` minus its `Age` and the duration of the fetch (RFC 9111 section 4.2.3). Never
+ * after `responseAt`. `Date` is ignored, as that section allows. Otherwise nothing from an origin with a slow clock
+ * would be fresh.
  */
 export function bornAt(response: {
   headers: HeadersList;

@@ -5,7 +5,9 @@
 
 import type { HeadersList } from "./headers-list.ts";
 
-/** The kinds of files in a video stream, such as HLS or DASH. A `playlist` lists the segments. */
+/**
+ * The kinds of files in a video stream, such as HLS or DASH. A `playlist` lists the segments, as a DASH manifest does.
+ */
 export type StreamPart = "playlist" | "segment";
 
 const PLAYLIST_TYPES =
