@@ -49,7 +49,7 @@ export async function wholeContentOf({ body, headers }: Request, max: number, ti
 
 /**
  * How long the edge waits to learn whether a GET has a body: the request's whole time budget. A GET with a body is
- * refused.
+ * refused, because it cannot be forwarded.
  */
 export const GET_TIMEOUT: Millis = millis(LIMITS.requestBudgetMillis);
 /** How long an upload may take to its first byte before it is forwarded anyway. */

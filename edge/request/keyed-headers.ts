@@ -70,8 +70,8 @@ export function localeCookies(headers: HeadersList, route: Route, url: string): 
 }
 
 /**
- * Whether the response may be for this client alone (RFC 9111 section 3.5). True if the request has Authorization,
- * another forwarded credential or a cookie, and that value is not in the cache key.
+ * Whether the response may be for this client alone (RFC 9111 section 3.5). True if the request has a cookie outside
+ * `key.cookies`, or a forwarded credential, such as Authorization, that is not in the cache key.
  */
 export const isPersonal = (headers: HeadersList, route: Route): boolean =>
   hasOwnCredential(headers, route) || cookiesOf(headers, route).some(({ name }) => !route.key.cookies.includes(name));

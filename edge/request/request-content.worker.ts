@@ -49,7 +49,7 @@ export class RequestContent {
   readonly #request: Request;
   /**
    * The result of reading the body. It is kept because a stream can be read only once, and a new configuration may
-   * restart the request.
+   * restart the request. A forwarded upload is not kept.
    */
   #read: ReadContent | undefined;
   #memory: FixedReservation | undefined;
