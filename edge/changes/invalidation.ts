@@ -86,7 +86,7 @@ export type ChangeExtent = Exclude<Route["invalidation"], "never" | "site">;
 
 /**
  * How far a write with this method invalidates: in the regions that serve its client, or everywhere. Undefined if the
- * route turns invalidation off.
+ * route turns invalidation off, or for a POST under `safePost: "always"`.
  */
 export function extentOf(method: string, { invalidation, safePost }: Route): ChangeExtent | undefined {
   if (invalidation === "never" || (method === "POST" && safePost === "always")) return undefined;
