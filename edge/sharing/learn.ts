@@ -42,7 +42,7 @@ import type { VisitorInfo } from "./visitor.ts";
 
 /**
  * The maximum number of visitors' responses that wait to be compared with a fill. It equals
- * `AGREEING_AFTER_DIFFERENCE`, so one fill can clear any cookie name.
+ * `AGREEING_AFTER_DIFFERENCE`, so one fill can clear even a trait that has changed the page.
  */
 const MAX_SAMPLES = 10;
 /**
@@ -101,7 +101,10 @@ export type Observation =
       readonly isLongPoll: boolean;
       readonly isArriving?: true | undefined;
     }
-  /** A fill's response may be a one-off: the origin has neither sent it twice nor responded with a 304. */
+  /**
+   * A fill's response may be a one-off: the origin has neither sent it twice nor responded with a 304. `confirmed`: a
+   * fill has shown that the URL has no one-offs (one-off.ts).
+   */
   | { readonly kind: "unconfirmed"; readonly fill: Unconfirmed }
   | { readonly kind: "confirmed" }
   /** A fill's response is unlike what visitors got. Without `outline`, it is private. */

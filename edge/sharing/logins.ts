@@ -20,15 +20,18 @@ import type { Admitted } from "../request/admit.ts";
 import { type Cookie, cookieSetBy, cookiesOf, isNoLogin, roleOf } from "../request/cookies.ts";
 import type { RequestContext } from "../tier/wire.ts";
 
-/** How many possible login cookies an isolate remembers, by name and by value, and how long it remembers each. */
+/**
+ * How many possible login cookies an isolate remembers, by name and by value, and how long it remembers each after the
+ * last evidence.
+ */
 const MAX_NAMES = 256;
 const MAX_VALUES = 4_096;
 const LOGIN_KNOWN_MILLIS = 86_400_000;
 /** The maximum number of cookies that are examined in one request or response. */
 const MAX_COOKIES = 32;
 /**
- * A cookie value that this many addresses have used is too common to be a login, like `consent=yes`. One phone may have
- * a few addresses a day.
+ * Once this many addresses have used a cookie value, such as `consent=yes`, a POST with that value does not suggest a
+ * login. One phone may have a few addresses a day.
  */
 export const COMMON_VALUE_CLIENTS = 8;
 

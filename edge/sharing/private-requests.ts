@@ -9,8 +9,8 @@ import { visitorGroupOf } from "./hit-for-pass.ts";
 import type { VisitorInfo } from "./visitor.ts";
 
 /**
- * How many surprises an isolate remembers: private responses to anonymous visitors, and shared responses to logged-in
- * ones.
+ * How many wrong predictions an isolate remembers, such as a private response to an anonymous visitor. Each is for one
+ * cache key and visitor group.
  */
 const MAX_EXCEPTIONS = 4_096;
 
