@@ -136,8 +136,8 @@ export interface UpstreamFailure {
 export type UpstreamResult = UpstreamResponse | UpstreamFailure;
 
 /**
- * How a call to one region ended. `onTheWay`: see `timeOnTheWay`. `unsent`: the call was never made, so the caller
- * built any response itself.
+ * How a call to one region ended. `onTheWay`: see `timeOnTheWay`. A response with `unsent` was built by the caller,
+ * which never made the call.
  */
 export type CallResult<RegionResponse> =
   | {
