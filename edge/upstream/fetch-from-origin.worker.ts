@@ -303,7 +303,7 @@ function bodyOf({ whole, body }: OriginResponse<unknown>, headers: HeadersList):
 
 /**
  * The body and original method to send to the origin, for a request that is cached by its body. Throws if the body is
- * lost.
+ * lost, because the origin would respond to a different query.
  */
 function contentFor({ content, context }: UpstreamRequest): OriginRequest<never>["content"] {
   if (context.content === undefined) return undefined;

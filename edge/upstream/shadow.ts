@@ -26,8 +26,8 @@ export const hasRoomFor = ({ running, limit }: Pick<OriginState, "running" | "li
 const SEED = 0x73686477;
 
 /**
- * Compares the status that the client got with that of a mirrored request to a trial origin. 206 and 304 count as 200,
- * because origins may differ in ranges and entity tags.
+ * Compares the status that the client got with that of a mirrored request to the shadow origin. 206 and 304 count as
+ * 200, because origins may differ in ranges and entity tags. `failed`: the shadow sent no response.
  */
 export function compareStatus(own: number, shadow: UpstreamResult): "same" | "different" | "failed" {
   if (shadow.kind === "failure") return "failed";
