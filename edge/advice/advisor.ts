@@ -70,8 +70,8 @@ const MIN_SHARE = 0.02;
 const TELLING_MISSES = 20;
 
 /**
- * Returns the advice, most urgent first. Advice that prevents wrong pages leads, and the bulk is sorted by gain.
- * `about` limits the advice to one URL's path.
+ * Returns the advice, most urgent first: against wrong pages, for shops' sessions, for purging after edits, and then
+ * the rest by gain. `about` limits the advice to one URL's path.
  */
 export function advise(evidence: Evidence, about?: string): Advice[] {
   const byRoute = Map.groupBy(routedMisses(evidence), ({ route }) => route);

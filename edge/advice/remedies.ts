@@ -307,7 +307,7 @@ const unknownSessionsOf = (misses: readonly RoutedMiss[]): string[] =>
 
 /**
  * The remedy that adds possible session cookies to `bypassCookies` whenever a TTL is advised. Comparisons cannot clear
- * such cookies safely: the value stays the same after a login.
+ * such cookies safely: the value may stay the same after a login.
  */
 const BYPASS_SESSIONS: SettingRemedy = {
   kind: "setting",

@@ -145,8 +145,8 @@ function pagesAlone(ofPath: RemediedMisses): RemediedMisses {
 }
 
 /**
- * Chooses one set of fixes at the origin for a path: the set that most requests need. Returns the misses with their
- * remedies adjusted.
+ * Chooses one set of fixes at the origin for a path: the set that most requests need. New and returning visitors may
+ * need different sets. Returns the misses with their remedies adjusted.
  */
 function asMostNeed(all: RemediedMisses): RemediedMisses {
   // If a setting serves the browsers that open a page, the origin need not change for crawlers.

@@ -21,7 +21,10 @@ export interface Save {
   readonly kind: (typeof SAVE_KINDS)[number];
   /** The URL that was written to, without its query. */
   readonly url: string;
-  /** The name of the route that handled the write, if `kind` is `save`. Releases up to 0.16 do not report it. */
+  /**
+   * If `kind` is `save`: the name of the route that purged the site for the write, or else handled the write. Releases
+   * up to 0.16 do not report it.
+   */
   readonly route?: string;
 }
 
