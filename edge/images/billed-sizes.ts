@@ -11,8 +11,8 @@ const COUNT_KEY = "transformations";
 /** The number of disk rows that record which renditions were paid for. Each month reuses them. */
 const ROWS = 4_096;
 /**
- * The maximum number of paid renditions in one disk row; the oldest is forgotten first. All rows together hold eight
- * months of renditions at the default limit.
+ * The maximum number of paid renditions in one disk row; the oldest is forgotten, and counts again if repeated. All
+ * rows together hold eight months of renditions at the default limit.
  */
 const MAX_SIZES_IN_ROW = 64;
 
