@@ -28,7 +28,7 @@ export function wholeHeaders({ status, headers }: Response, original: HeadersLis
 
 /**
  * Saves the origin's unedited headers inside `result`, so that `fetchOrigin` can see them after a later 304. Set-Cookie
- * is not saved.
+ * is not saved, because it is meant for one response only.
  */
 export function keepOriginal(original: HeadersList, result: Headers): void {
   const text = JSON.stringify([...original].filter(([name]) => name !== "set-cookie"));
