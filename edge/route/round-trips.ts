@@ -93,7 +93,7 @@ function measured(trip: KnownTrip, { roundTrip, at }: TripSample): KnownTrip {
 const isOutdated = ({ measuredAt }: KnownTrip, now: EpochMillis): boolean =>
   measuredAt !== undefined && between(measuredAt, now) > TRIP_RETENTION_MILLIS;
 
-/** Re-ranks regions by round trip. A region moves up only past a clearly slower region. */
+/** Re-ranks regions by round trip. A region moves up only if a clearly slower region is ahead of it. */
 export function inOrder<Known extends Trip>(trips: readonly Known[]): readonly Known[] {
   const ordered: Known[] = [];
   for (const trip of trips) {
