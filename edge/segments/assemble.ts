@@ -42,7 +42,7 @@ export type OpenSegment = (index: number, need: Need) => Promise<OpenedSegment>;
 
 /**
  * How a download starts reading ahead: gradually (`slow-start`), or with `SEGMENTS_AHEAD` segments at once
- * (`full-window`).
+ * (`full-window`), which saves two round trips.
  */
 export type WindowMode = "slow-start" | "full-window";
 
