@@ -55,7 +55,7 @@ export async function firstPage(start: string, query: string, fetchHost: FetchHo
 export const statusOf = (page: FirstPage | undefined): number | undefined =>
   page === undefined || page.isLoop || "error" in page.response ? undefined : page.response.status;
 
-/** The message for a home page that worked before the deployment, and has an error status after it. */
+/** The message for a home page whose status has got worse with the deployment, such as from 200 to 403. */
 function describeChange(before: number, now: number): string {
   const advice = now < 500 ? ": check the origin's url and host, and that no firewall refuses Workers" : "";
   return `its first page responded with ${before} before, and with ${now} through this deployment${advice}`;
