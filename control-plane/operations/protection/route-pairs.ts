@@ -122,7 +122,8 @@ function requestClasses(routes: readonly Route[]): RouteSet[] | undefined {
 
 /**
  * Lists every set of routes that one path, host or method can match together; undefined if there are too many. `start`
- * is how all values begin, such as "/".
+ * is how all values begin, such as "/". Unless a pattern equals a value, the longest matching prefix and suffix
+ * determine its set.
  */
 function classesOf(patterns: Patterns, start: string): RouteSet[] | undefined {
   const sets = new Map<string, RouteSet>();
