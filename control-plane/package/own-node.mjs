@@ -92,8 +92,9 @@ function suitableNodeOrExit() {
 const OF_CLONE = pathOf(`../../node_modules/.bin/${PROGRAM}`);
 
 /**
- * Puts a recent Node into a clone's node_modules/.bin, if this Node is too old. A download from npm is copied, to
- * outlast the download cache. One from conda-forge is symlinked, because it needs the libraries beside it.
+ * Puts a recent Node into a clone's node_modules/.bin, if this Node is too old. Also replaces a broken link there. A
+ * download from npm is copied, to outlast the download cache. One from conda-forge is symlinked, because it needs the
+ * libraries beside it.
  */
 export function addNodeToClone() {
   if (IS_NEW_ENOUGH || existsSync(OF_CLONE)) return;
