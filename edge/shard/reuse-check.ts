@@ -200,7 +200,8 @@ export class ReuseCheck {
    *
    * A shield's response is valid for the rest of the shield's lease. An origin's response is valid for one lease period
    * after the fetch began or after the last sync with the hub, whichever is later. The hub may be cut off too, so a
-   * sync counts only up to `hearingMillis` after the fetch began. A 304 may be used only with a strong ETag.
+   * sync counts only up to `hearingMillis` after the fetch began. Later, a purge could be complete without that hub. A
+   * 304 counts only with a strong ETag, which proves that the stored body is current.
    */
   releasableUntil(shardRequest: ShardRequest, result: StoredResult | UnstoredResult): EpochMillis | undefined {
     if (this.trust(shardRequest) !== "ask") return undefined;

@@ -87,8 +87,8 @@ export class DiskCacheShell {
   }
 
   /**
-   * Writes the queued entries, and never rejects. Further writes are blocked in advance and unblocked on success,
-   * because a failure may end this instance before any code runs.
+   * Writes the queued entries, and never rejects. A failure may end this instance before any code runs. So the next
+   * instance's pause is recorded before the write, and removed on success.
    */
   async #write(): Promise<void> {
     const resumesAt = addMillis(this.#now(), millis(DISK_CACHE_PAUSE_MILLIS));

@@ -41,7 +41,10 @@ export class OversizedResponses {
     this.#now = now;
   }
 
-  /** Whether the fetch must send `Accept-Encoding: identity`, so that a large file can be stored in segments. */
+  /**
+   * Whether the fetch must send `Accept-Encoding: identity`, so that a large file can be stored in segments. A client's
+   * whole request keeps its encodings.
+   */
   needsPlain({ context, keyed, isOwn }: UpstreamRequest): boolean {
     // Request a plain segment unencoded: a server that compresses would send the whole file, under another ETag.
     if (context.segment !== undefined) return context.segment.isEncoded !== true;
