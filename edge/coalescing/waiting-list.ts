@@ -133,7 +133,7 @@ export class WaitingList<Follower extends Waiting, ListEvent> {
 
   /**
    * Wakes each waiting request for which `eventFor` returns an event. Pauses between batches, so that the isolate can
-   * do other work. `after` must belong to the caller's invocation.
+   * do other work and `eventFor` can notice an expired response. `after` must belong to the caller's invocation.
    */
   async tell(eventFor: (follower: Follower) => ListEvent | undefined, after: After): Promise<void> {
     let called = 0;
