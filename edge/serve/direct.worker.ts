@@ -20,7 +20,7 @@ import { noteTransition } from "../upstream/fetch-from-origin.worker.ts";
 const DIRECT_REQUESTS = 3_072;
 /**
  * How often an isolate replaces its limiter and breaker for an origin. This recovers the slots of requests that the
- * platform has terminated.
+ * platform has terminated, which are few in this time.
  */
 const DIRECT_CLIENT_MILLIS = 60_000;
 /** The precision of a body's timeouts at an edge. A silent event stream wakes its isolate this often. */

@@ -28,7 +28,7 @@ export function knownOfRendition(reports: Reports | undefined): Known {
 
 /**
  * Returns "too-large" if a shard has a fresh original that is too large to resize. Purged or expired originals are
- * ignored.
+ * ignored, because the image may have been replaced.
  */
 export function knownOfOriginal(reports: Reports): Known {
   const fresh = inspectionsIn(reports).filter(({ lookup }) => lookup === "fresh");
