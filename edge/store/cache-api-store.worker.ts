@@ -21,8 +21,8 @@ import { type Seal, sealed, sealedSize, sealOf, unsealed } from "./record-seal.w
 import { StoreHealth } from "./store-health.ts";
 
 /**
- * The memory limit for an isolate's concurrent reads from the store, and separately for its writes. Calls that do not
- * fit are skipped.
+ * The memory limit for an isolate's concurrent reads from the store, and separately for its writes. Both count towards
+ * the flights' memory. Calls that do not fit are skipped.
  */
 export const STORE_TRANSIT_BYTES = 8 * MiB;
 /** How much of `STORE_TRANSIT_BYTES` a call takes besides its record. This limits concurrent calls to about 500. */

@@ -10,7 +10,10 @@ import { SHARD_LIMITS } from "../limits.ts";
 
 /** The maximum number of uses that count towards an item's worth. More would retain once-popular items for too long. */
 const COUNTED_USES = 15;
-/** How many random entries are compared for each eviction. Only 16 gave a measurably lower hit ratio. */
+/**
+ * How many random entries are compared for each eviction. With only 16, the policy's gain in hit ratio is a tenth
+ * smaller.
+ */
 const SAMPLED_ITEMS = 32;
 /** The size of the table of use counts for evicted or refused entries. Each count takes one byte. */
 const PAST_FREQUENCIES = 65_536;
@@ -34,7 +37,10 @@ export class Worth<Item extends Valued> {
   /** The use counts of evicted or refused entries, by hash. An entry that returns resumes its count. */
   readonly #past = new Uint8Array(PAST_FREQUENCIES);
   #noted = 0;
-  /** The score of the last evicted entry. New scores start from here, so unused entries fall behind over time. */
+  /**
+   * The highest score of any evicted or refused entry. New scores start from here, so unused entries fall behind over
+   * time.
+   */
   #level = 0;
   #random = 1;
 
