@@ -9,7 +9,10 @@ import type { OriginError } from "../failure.ts";
 import type { OriginPorts, OriginRequest } from "../ports.ts";
 import { Slots } from "./slots.ts";
 
-/** How many uploads may be buffering their first bytes at once, before they are sent to the origin. */
+/**
+ * How many uploads may be buffering their first bytes at once, before they are sent to the origin. The limit per
+ * client, below, exceeds a browser's connections.
+ */
 export const UPLOAD_HEADS = 64;
 export const UPLOAD_HEADS_OF_CLIENT = 16;
 

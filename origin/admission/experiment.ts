@@ -14,7 +14,9 @@ const LINGER_MILLIS = 500;
 export class Experiment<Sent> {
   /** The lowered limit on concurrent requests that is being tested. */
   readonly max: number;
-  /** The slowest response's latency before concurrency was lowered, in milliseconds. */
+  /**
+   * The slowest response's latency before concurrency was lowered, in milliseconds. `slowest` is measured afterwards.
+   */
   readonly before: number;
   slowest = 0;
   readonly #earlier: Set<Sent>;

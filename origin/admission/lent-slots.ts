@@ -22,7 +22,10 @@ export interface SlotReport {
 
 type Clock = Pick<OriginPorts<never, never>, "now" | "after">;
 
-/** Tracks the limiter slots that a shard has lent to edges for their own origin requests. */
+/**
+ * Tracks the limiter slots that a shard has lent to edges for their own origin requests. The limiters bound their
+ * number.
+ */
 export class LentSlots {
   readonly #clock: Clock;
   readonly #listeners = new Map<string, (report: Pick<SlotReport, "state" | "header">) => void>();
