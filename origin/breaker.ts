@@ -15,6 +15,7 @@ import { addMillis, between, type EpochMillis, epochMillis, type Millis, millis 
 
 /**
  * The breaker opens only if failures affect this many different paths or top-level folders, or the connection itself.
+ * The count restarts after `BREAKER_RUN_MILLIS` without a failure.
  */
 const BREAKER_PARTS = 3;
 export const BREAKER_RUN_MILLIS = 60_000;

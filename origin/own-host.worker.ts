@@ -14,7 +14,7 @@ import { INTERNAL_PREFIX } from "../config/schema/reserved-headers.ts";
 import type { Origin } from "../config/schema/schema.ts";
 import type { Target } from "./resolve-origin.ts";
 
-/** How long the signature in `OWN_FETCH_HEADER` is valid. */
+/** How long the signature in `OWN_FETCH_HEADER` is valid. A request that returns to an edge does so at once. */
 const OWN_FETCH_MILLIS = 60_000;
 
 /** Marks a request that Meridian has sent to its origin: the time, the name to resolve, and the signature. */
@@ -29,7 +29,7 @@ export const RETURNED_HEADER = `${INTERNAL_PREFIX}returned`;
 /**
  * Resolves `host: "client"` to the client's `Host`, if that name is trusted. Trusted are the origin's own name, a
  * route's exact host, and a routed subdomain in the origin's zone. Any other name would let the client choose the
- * server. A loopback origin then gets its own name, because `wrangler dev` cannot send another.
+ * server. For an untrusted name, a loopback origin gets its own name, because `wrangler dev` cannot send another.
  */
 export function withKnownHost(env: Environment, origin: Origin, clientHost: string | undefined): Origin {
   if (origin.host !== "client" || clientHost === undefined) return origin;

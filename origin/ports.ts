@@ -97,7 +97,7 @@ export interface OriginRequest<Body> {
   readonly connect?: Connect | undefined;
   /**
    * Whether the request seems to be a long poll. If cancelled, a long poll is aborted; other fetches keep their slot
-   * until the origin responds.
+   * for a while (send-in-time.ts).
    */
   readonly mayBeHeld?: (() => boolean) | undefined;
   /** The client, if known: an address or a network. All its requests share a limited part of the origin's slots. */
