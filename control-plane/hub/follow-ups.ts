@@ -19,7 +19,7 @@ import type { OwedChange } from "../purge/wire.ts";
 const REPEAT_AFTER_MILLIS = [10_000, 120_000] as const;
 /**
  * A webhook's purge is repeated after a delay. This many webhooks get their own timer for that; all others share one,
- * which every call resets.
+ * which each of their calls resets.
  */
 export const REPEATED_WEBHOOKS = 16;
 const OTHERS = "*";

@@ -121,8 +121,8 @@ export class OwedChanges {
   }
 
   /**
-   * Notes that `region` is reachable again, and logs a purge for the changes that it missed. Call this before
-   * responding to the region's hub, so that the response carries that purge.
+   * Notes that `region` is reachable again, and logs a purge for the changes that it missed, if the rate limits allow.
+   * Call this before responding to the region's hub, so that the response carries that purge.
    */
   heard(region: RegionId): void {
     const { prompt, held, away } = this.#owed;
