@@ -253,8 +253,8 @@ export class Peers {
   }
 
   /**
-   * Queries one up-to-date hub to learn which hubs have the latest events, if several seem to lack them. That usually
-   * suffices, and saves every hub from querying every other.
+   * Queries one up-to-date hub to learn which hubs have the latest events, if several seem to lack them. The hub that
+   * accepted a purge usually knows that, so not every hub has to query every other.
    */
   async #queryUpToDateHub(): Promise<void> {
     const behind = this.#held.behind(this.others, this.#ledger.vector);
