@@ -30,7 +30,10 @@ export const RETAINED_VERSION_CHARACTERS = 6 * MiB;
 
 export interface MembershipState {
   readonly events: readonly MembershipEvent[];
-  /** The ids of hubs' logs that were lost and replaced. Join events in `events` may name further ones. */
+  /**
+   * The ids of hubs' logs that were lost and replaced, one for each lost disk. Join events in `events` may name further
+   * ones.
+   */
   readonly replaced: readonly HubId[];
 }
 
