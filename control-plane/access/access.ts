@@ -40,7 +40,7 @@ export interface TokenRecord {
 }
 
 /**
- * When a token's name came into use; rotating the secret keeps this time. Undefined unless the token was created at run
+ * When a token was first created; rotating its secret keeps this time. Undefined unless the token was created at run
  * time.
  */
 export const namedAt = (token: Pick<TokenRecord, "createdAt" | "firstCreatedAt">): EpochMillis | undefined =>
@@ -83,8 +83,8 @@ export function parseTokens(json: string): ParsedTokens {
 
 /**
  * Parses the variable (`digest:expiry`) that defines `deploy`'s temporary token. `deploy` uses the token to purge and
- * prefetch a site before taking over its traffic. This adds no risk: anyone who can set the variable could also replace
- * the code.
+ * prefetch a site before taking over its traffic, even if the user has no API token. This adds no risk: anyone who can
+ * set the variable could also replace the code.
  */
 export function runTokenIn(variable = ""): TokenRecord | undefined {
   const [, sha256, expiry] = /^([0-9a-f]{64}):(\d+)$/.exec(variable) ?? [];
