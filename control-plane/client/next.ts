@@ -12,8 +12,8 @@ const PATH_TAG = /^_N_T_(.*?)(?:\/(?:page|layout))?$/;
 const TAG_HEADER = "edge-cache-tag";
 
 /**
- * A fallback tag that is purged whenever Next.js revalidates any tag or path. It marks responses that cannot carry
- * their own tags: link prefetches, and pages with too many.
+ * A fallback tag that the cache handler purges whenever Next.js revalidates any tag or path. It marks responses that
+ * cannot carry their own tags: link prefetches, and pages with too many.
  */
 const ANY_TAG = "next-any";
 
