@@ -15,8 +15,8 @@ const BATCH_SCOPES = 2_500;
 const BATCH_CHARACTERS = 1_000 * KiB;
 
 /**
- * A table's extra columns may link to sites that the token cannot purge. Once the API has refused this many such sites,
- * all external links may be dropped at once, instead of site by site.
+ * A table's extra columns may link to sites that the token cannot purge. If the API refuses this many such sites in one
+ * response, all external links may be dropped at once, instead of site by site.
  */
 const FOREIGN_SITES = 5;
 
