@@ -183,7 +183,10 @@ export type ControlEvent = PurgeEvent | RequestEvent | MembershipEvent;
  * condition.
  */
 export interface MinVersion {
-  /** Outdated ETags. A response is stored only if its ETag is none of these (weak comparison). */
+  /**
+   * Outdated ETags, listed because ETags have no order. A response is stored only if its ETag is none of these (weak
+   * comparison).
+   */
   readonly notEtags?: readonly string[];
   /** The earliest acceptable `Last-Modified`. */
   readonly lastModified?: EpochMillis;

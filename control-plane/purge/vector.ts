@@ -3,8 +3,8 @@
 // messages do not matter.
 
 /**
- * The id of a hub's log: its region and a random suffix, such as `weur.k3f9x2`. A replacement log gets a new id, so
- * dots stay unique.
+ * The id of a hub's log: its region and a random suffix, such as `weur.k3f9x2m7q1za`. A replacement log gets a new id,
+ * so dots stay unique.
  */
 export type HubId = string;
 
