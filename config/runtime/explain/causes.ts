@@ -78,7 +78,7 @@ export const UNCACHED_CAUSES: CauseTexts = {
     advice: SEE_THE_ADVISOR,
   },
   cookie: {
-    text: 'requests have cookies that are not in the key, and either these affect the response or the route has unknownCookies: "origin"',
+    text: 'requests have cookies that are not in the key, and the response has Vary: Cookie, it has differed with these cookies, or the route has unknownCookies: "origin"',
     advice: SEE_THE_ADVISOR,
   },
   authorization: {

@@ -17,7 +17,7 @@ const tracedSchema = z.strictObject({
   at: z.iso.datetime(),
   status: z.int(),
   outcome: z.string().meta({ description: "As in the metrics: hit, miss and so on" }),
-  cause: z.string().optional().meta({ description: "Why its store did not respond, in words" }),
+  cause: z.string().optional().meta({ description: "Why this tier's cache did not serve it, in words" }),
   advice: z.string().optional(),
   cacheStatus: z.array(z.string()).meta({ description: "Members of Cache-Status, the origin's side first" }),
   timingsMillis: z.record(z.string(), z.number()).meta({ description: "The time that each tier took itself" }),

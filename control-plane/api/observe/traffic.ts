@@ -34,7 +34,7 @@ const figures = {
   hits: count,
   excluded: excludedSchema,
   errors: count.meta({ description: "Requests that got a 5xx, without visitors who wait in a waiting room" }),
-  clientErrors: count.optional().meta({ description: "Requests that got a 4xx, by an origin or by Meridian" }),
+  clientErrors: count.optional().meta({ description: "Requests that got a 4xx from an origin or from Meridian" }),
   pages: hitCountsSchema,
   files: hitCountsSchema,
   originRequests: count.meta({ description: "Requests to origins, also those that got no response" }),
