@@ -232,6 +232,18 @@ describe("a clone on an older Node", () => {
     expect(await project.run("node_modules/.bin/node")).toBe("conda\n");
   });
 
+  test("begins each npm script with one of the two programs that mend a lost link", () => {
+    const { scripts } = JSON.parse(readFileSync(`${ROOT}package.json`, "utf8"));
+    const firstCommandOf = (name) => {
+      const command = scripts[`pre${name}`] ?? scripts[name];
+      const [, other] = /^npm (?:run )?(?:-s )?(\S+)/.exec(command) ?? [];
+      return other === undefined ? command : firstCommandOf(other);
+    };
+    const mends = /^node \S+\/(?:install-if-missing|meridian)\.mjs/;
+    // tsc runs on any Node, and `prepare` makes the link.
+    expect(Object.keys(scripts).filter((name) => !mends.test(firstCommandOf(name)))).toEqual(["types", "prepare"]);
+  });
+
   test("copies npm's Node from the cache without starting micromamba, also over a lost link", async () => {
     const { project, ofClone, call, cache } = await makeClone("copied");
     await call("addNodeToClone();");
