@@ -6,7 +6,9 @@
 // file would give way to a crawler's downloads.
 //
 // **Decided: each instance begins its samples at a different id.** A quiet shard has a new instance for every visit. If
-// all began at the first id, they would replace the same few rows, and never reach the others.
+// all began at the first id, they would replace the same few rows, and never reach the others. A new instance knows
+// no earlier uses, so among files of one size its victims are random. That costs hits if such files are read in a loop
+// and do not all fit. Preferring the same victims would help that loop, but keep unused files on every other site.
 
 import type { Bytes, EpochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeSet, Verdict } from "../../../control-plane/purge/purge-set.ts";

@@ -63,6 +63,16 @@ class Shard {
     }
   }
 
+  /** Like `get`, but a new instance serves every five requests. */
+  getInVisits(list, times = 1) {
+    const requests = Array(times).fill(list).flat();
+    const hits = requests.filter((file, index) => {
+      if (index % 5 === 0) this.restart();
+      return this.#isHit(file);
+    });
+    return hits.length / requests.length;
+  }
+
   #isHit({ url, size, objectBytes, headers = {}, ttl = 1_000 * HOUR }) {
     this.now += 1_000;
     const rowKey = { key: url, url, vary: [], variant: "" };
@@ -148,6 +158,21 @@ describe.each(POLICIES)("a full disk under %s", (eviction) => {
     const added = files("new", 80, 16 * KiB);
     shard.getQuietly(added);
     expect([shard.holds(live), shard.holds(added)]).toEqual([120, 80]);
+  });
+
+  test("of a quiet site replaces unused files by new ones of the same size", () => {
+    const shard = new Shard(4 * MiB, eviction);
+    shard.getInVisits(files("old", 700, 16 * KiB));
+    const added = files("new", 120, 16 * KiB);
+    shard.getInVisits(added, 2);
+    expect(shard.getInVisits(added, 3)).toBeGreaterThan(0.9);
+  });
+
+  test("of a quiet site serves two fifths of a loop over equal files that is half as large again", () => {
+    const shard = new Shard(4 * MiB, eviction);
+    const library = files("mirror", 360, 16 * KiB);
+    shard.getInVisits(library, 2);
+    expect(shard.getInVisits(library, 3)).toBeGreaterThan(0.4);
   });
 
   test("opens whole after a switch to the other policy", () => {
