@@ -93,19 +93,29 @@ const guardsAvoided = (route: Route, later: Route): Rule[] =>
 /**
  * Returns advice on reordering routes, so that `route` (such as `*.mp3`) cannot bypass the access checks of the later
  * routes in `passed`. The routes with such checks move before `route`. Their exceptions, such as /admin/login for
- * /admin/*, move with them.
+ * /admin/*, move with them. **Decided: a move is advised only if it reroutes nothing but the guarded files, and drops
+ * no protection.** Otherwise the advice names the routes that are in the way, because only the owner knows which route
+ * should serve their files.
  */
 function reorderingFor(route: Route, passed: Routes): string {
+  const guarded = passed.filter((other) => guardsAvoided(route, other).length > 0);
   const moved: Route[] = [];
   for (const other of passed.toReversed()) {
-    if (guardsAvoided(route, other).length > 0 || moved.some((one) => sharesRequests(one, other))) moved.push(other);
+    if (guarded.includes(other) || moved.some((one) => sharesRequests(one, other))) moved.unshift(other);
   }
-  if (!moved.every((other) => mayOvertake(other, route))) return "give this route the same settings";
-  if (passed.every((other) => moved.includes(other) || !sharesRequests(other, route)))
-    return "move this route after it";
-  const names = moved.map(({ name }) => name).toReversed();
-  return `put the ${names.length === 1 ? "route" : "routes"} ${names.join(", ")} directly before this one`;
+  const takers = passed.filter((other) => sharesRequests(other, route));
+  const hasOnlyGuardedPaths = (other: Route): boolean =>
+    guarded.includes(other) || guarded.some((one) => sharesRequests(one, other) && isWithin(other, one));
+  const mayTakeFiles = (other: Route): boolean => hasOnlyGuardedPaths(other) && mayOvertake(other, route);
+  const obstacles = takers.filter((other) => moved.includes(other) && !mayTakeFiles(other));
+  if (obstacles.length > 0)
+    return `before you reorder, check the origin and guards of ${named(obstacles)}, which would take files from this one`;
+  if (takers.every((other) => moved.includes(other))) return "move this route after it";
+  return `put ${named(moved)} directly before this one`;
 }
+
+const named = (routes: Routes): string =>
+  `the ${routes.length === 1 ? "route" : "routes"} ${routes.map(({ name }) => name).join(", ")}`;
 
 const described = ({ later, rules }: Hidden): string => `the ${rules.join(" and ")} of the later route ${later.name}`;
 
