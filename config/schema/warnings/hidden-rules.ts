@@ -94,8 +94,8 @@ const guardsAvoided = (route: Route, later: Route): Rule[] =>
  * Returns advice on reordering routes, so that `route` (such as `*.mp3`) cannot bypass the access checks of the later
  * routes in `passed`. The routes with such checks move before `route`. Their exceptions, such as /admin/login for
  * /admin/*, move with them. **Decided: a move is advised only if it reroutes nothing but the guarded files, and drops
- * no protection.** Otherwise the advice names the routes that are in the way, because only the owner knows which route
- * should serve their files.
+ * no protection.** Otherwise the advice names a route that is in the way, because only the owner knows which route
+ * should serve its files.
  */
 function reorderingFor(route: Route, passed: Routes): string {
   const guarded = passed.filter((other) => guardsAvoided(route, other).length > 0);
@@ -107,9 +107,9 @@ function reorderingFor(route: Route, passed: Routes): string {
   const hasOnlyGuardedPaths = (other: Route): boolean =>
     guarded.includes(other) || guarded.some((one) => sharesRequests(one, other) && isWithin(other, one));
   const mayTakeFiles = (other: Route): boolean => hasOnlyGuardedPaths(other) && mayOvertake(other, route);
-  const obstacles = takers.filter((other) => moved.includes(other) && !mayTakeFiles(other));
-  if (obstacles.length > 0)
-    return `before you reorder, check the origin and guards of ${named(obstacles)}, which would take files from this one`;
+  const obstacle = takers.find((other) => moved.includes(other) && !mayTakeFiles(other));
+  if (obstacle !== undefined)
+    return `that route must come before this one, but first check what a move does to the requests of routes such as ${obstacle.name}`;
   if (takers.every((other) => moved.includes(other))) return "move this route after it";
   return `put ${named(moved)} directly before this one`;
 }
@@ -121,10 +121,19 @@ const described = ({ later, rules }: Hidden): string => `the ${rules.join(" and 
 
 const isAction = (rule: Rule): rule is keyof Actions => rule !== "bypass" && rule !== "residency";
 
-/** Whether `route` can move before `other` without any request losing a protection. */
+/** Whether `route` can move before `other` without any request losing a guard or its residency. */
 const mayOvertake = (route: Route, other: Route): boolean =>
-  (lostProtections(other, route).length === 0 && (other.mode !== "bypass" || route.mode === "bypass")) ||
-  !sharesRequests(route, other);
+  lostProtections(other, route).length === 0 || !sharesRequests(route, other);
+
+/**
+ * The clause that completes the advice to move `route` before the `passed` routes, if it would cache some of their
+ * bypassed requests. That does not forbid the move, because the shared paths may not exist, as with `/paid/autosaves`.
+ */
+function bypassToKeep(route: Route, passed: Routes): string {
+  const bypassing = passed.filter((other) => other.mode === "bypass" && sharesRequests(route, other));
+  if (route.mode === "bypass" || bypassing.length === 0) return "";
+  return `, and give it mode: "bypass" if any of its pages need the bypass of ${named(bypassing)}`;
+}
 
 /**
  * Returns advice on making the `rules` of `later` apply to the requests that `route` takes from it. It picks the
@@ -132,12 +141,14 @@ const mayOvertake = (route: Route, other: Route): boolean =>
  */
 function remedyFor(route: Route, { later, rules }: Hidden, routes: Routes): string {
   const [position, actions] = [routes.indexOf(route), rules.filter(isAction)];
+  const passed = routes.slice(position, routes.indexOf(later));
   if (isWithin(route, later)) {
     const isNewToSite = actions.every((name) => routes.every((one) => layersOf(one).site[name] === undefined));
     if (actions.length === rules.length && isNewToSite)
       return "move that to `actions` beside `routes`, which hold for all routes";
-  } else if (routes.slice(position, routes.indexOf(later)).every((other) => mayOvertake(later, other))) {
-    return `put the route ${later.name} ${position === 0 ? "first" : "directly before this one"}`;
+  } else if (passed.every((other) => mayOvertake(later, other))) {
+    const place = position === 0 ? "first" : "directly before this one";
+    return `put the route ${later.name} ${place}${bypassToKeep(later, passed)}`;
   }
   return actions.some((name) => layersOf(route).route[name] !== undefined)
     ? "give both routes the same settings, as strict as each has them"

@@ -58,7 +58,7 @@ test.each([
     const [, advice] = settingWarnings(before)
       .find((warning) => warning.startsWith("routes[0].match.paths"))
       .split("; ");
-    if (advice.startsWith("before you reorder")) continue;
+    if (advice.includes("but first check")) continue;
     moves += 1;
     const after = configOf(following(advice, later), site);
     const names = later.map(({ name }) => name);

@@ -100,7 +100,7 @@ function following(site: Site, complaint: string, advice: string): Site {
     return { ...site, routes: others.toSpliced(others.indexOf(own), 0, ...ahead) };
   }
   if (advice === "move this route after it") return moved(own, routes.indexOf(later));
-  if (advice.startsWith("before you reorder, check")) return site;
+  if (advice.includes("but first check")) return site;
   if (advice === "give this route the same settings") return changed(later.actions ?? {});
   if (advice.startsWith("move that to `actions`")) return { ...site, actions: { ...site.actions, ...later.actions } };
   if (advice.startsWith("remove this route")) return { ...site, routes: without(own) };
