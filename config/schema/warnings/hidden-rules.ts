@@ -106,11 +106,12 @@ function reorderingFor(route: Route, passed: Routes): string {
   const takers = passed.filter((other) => sharesRequests(other, route));
   const hasOnlyGuardedPaths = (other: Route): boolean =>
     guarded.includes(other) || guarded.some((one) => sharesRequests(one, other) && isWithin(other, one));
-  const mayTakeFiles = (other: Route): boolean => hasOnlyGuardedPaths(other) && mayOvertake(other, route);
-  const obstacle = takers.find((other) => moved.includes(other) && !mayTakeFiles(other));
+  const movedTakers = takers.filter((other) => moved.includes(other));
+  const obstacle =
+    movedTakers.find((other) => !mayOvertake(other, route)) ?? movedTakers.find((other) => !hasOnlyGuardedPaths(other));
   if (obstacle !== undefined)
     return `that route must come before this one, but first check what a move does to the requests of routes such as ${obstacle.name}`;
-  if (takers.every((other) => moved.includes(other))) return "move this route after it";
+  if (movedTakers.length === takers.length) return "move this route after it";
   return `put ${named(moved)} directly before this one`;
 }
 
