@@ -100,6 +100,12 @@ interface Deployment {
   readonly VERSION: { readonly id: string };
 }
 
+/** A request with the caller's own signal. Node's copy of a signal misses the abort once its request is garbage-collected. */
+function abortableRequest(url: string, { signal, ...init }: RequestInit = {}): Request {
+  const request = new Request(url, init);
+  return signal ? Object.defineProperty(request, "signal", { value: signal }) : request;
+}
+
 export class Platform {
   readonly parts: PlatformParts;
   /** How all calls to objects fail. */
@@ -136,7 +142,7 @@ export class Platform {
     const namespace = {
       getByName: (name: string) => ({
         fetch: (url: string, init: RequestInit = {}) =>
-          connect(() => this.#call(region, by, name, new Request(url, init), waits)),
+          connect(() => this.#call(region, by, name, abortableRequest(url, init), waits)),
       }),
     };
     return {
@@ -157,7 +163,7 @@ export class Platform {
       waits(1);
       try {
         await waited(time, ORIGIN_MILLIS);
-        return await origin(new Request(url as string, init));
+        return await origin(abortableRequest(url as string, init));
       } finally {
         waits(-1);
       }
@@ -180,7 +186,7 @@ export class Platform {
     const { method = "GET", headers = navigationHeaders(0), signal, host = "www.site.test" } = options;
     const { usage } = this.parts;
     usage.workerRequests += 1;
-    const request = new Request(`https://${host}/${path}`, {
+    const request = abortableRequest(`https://${host}/${path}`, {
       method,
       headers,
       ...(signal && { signal }),

@@ -1,10 +1,16 @@
 // The harness sends a request as its test describes it, or not at all.
 
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { expect, test, vi } from "vitest";
-import { Platform } from "./platform.node.ts";
+import { VirtualTime } from "../sim/scheduler.ts";
+import { FREE, Platform } from "./platform.node.ts";
 import { Usage } from "./usage.ts";
 
-function platformWithEdge() {
+setFlagsFromString("--expose-gc");
+const collect = runInNewContext("gc");
+
+function platformWithEdge(parts = {}) {
   const config = {
     regions: { enam: {} },
     origins: { site: { url: "https://origin.test" } },
@@ -12,7 +18,7 @@ function platformWithEdge() {
   };
   const serve = vi.fn(async (request: Request) => new Response(request.headers.get("cookie")));
   return {
-    platform: new Platform({ config, usage: new Usage() }),
+    platform: new Platform({ config, usage: new Usage(), ...parts }),
     edge: { colo: "IAD", script: { serve }, store: {} },
   };
 }
@@ -29,4 +35,17 @@ test("an unknown option is refused with the known ones, and nothing is sent", as
     'The option "fields" is unknown. Use one of: method, host, headers, signal.',
   );
   expect(edge.script.serve).not.toHaveBeenCalled();
+});
+
+test("an abort reaches a hanging origin after a garbage collection", async () => {
+  const [time, caller, onAbort] = [new VirtualTime(), new AbortController(), vi.fn()];
+  const origin = ({ signal }) => new Promise(() => signal.addEventListener("abort", onAbort));
+  const { platform } = platformWithEdge({ time, origin });
+  void platform.fetching(FREE)("https://origin.test/", { signal: caller.signal });
+  await time.run(1_000);
+  // A weak reference keeps its target until the current task ends.
+  await new Promise(setImmediate);
+  collect();
+  caller.abort();
+  expect(onAbort).toHaveBeenCalledOnce();
 });
