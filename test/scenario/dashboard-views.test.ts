@@ -217,6 +217,21 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     ]);
   });
 
+  it("have room for the second path that a cut link to the shield adds", async () => {
+    await open();
+    await show("network");
+    await page.getByLabel("Origin on the map").selectOption("shop");
+    const paths = page.locator("#miss-paths dd");
+    await paths.nth(1).waitFor({ state: "detached" });
+    const height = async () => (await page.locator("#miss-paths").boundingBox()).height;
+    const before = await height();
+    const link = ["weur", "enam"];
+    api.cluster.cut.set(link, 1);
+    onTestFinished(() => void api.cluster.cut.delete(link));
+    await paths.nth(1).waitFor();
+    expect(await height()).toBeCloseTo(before, 0);
+  });
+
   it("show each shard's share of the keys, in a table that the keyboard opens", async () => {
     await open();
     await show("network");
