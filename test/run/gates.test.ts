@@ -25,6 +25,13 @@ test("every listed file exists", () => {
   expect([...FOR_EACH_CHANGE, ...MUTANT_TESTS, ...SLOW_UNITS].filter((path) => !tests.includes(path))).toEqual([]);
 });
 
+test("no proof sets a timeout, because the other lane can take nearly all processor time", () => {
+  // An option, a test's last argument, or a wait that has a default timeout.
+  const timeout = /[tT]imeout: |\},\s+[\d_]{5,},?\s*\);|\bvi\.wait|\.poll\(/;
+  const proofs = tests.filter((path) => kindOf(path) === "proof");
+  expect(proofs.filter((path) => timeout.test(readFileSync(ROOT + path, "utf8")))).toEqual([]);
+});
+
 test("the workflow runs both gates", () => {
   expect(readFileSync(`${ROOT}.github/workflows/ci.yml`, "utf8")).toContain(`gate: [${GATES.join(", ")}]`);
 });
