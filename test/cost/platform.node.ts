@@ -101,9 +101,9 @@ interface Deployment {
 }
 
 /** A request with the caller's own signal. Node's copy of a signal misses the abort once its request is garbage-collected. */
-function abortableRequest(url: string, { signal, ...init }: RequestInit = {}): Request {
+function abortableRequest(url: string, init: RequestInit = {}): Request {
   const request = new Request(url, init);
-  return signal ? Object.defineProperty(request, "signal", { value: signal }) : request;
+  return init.signal ? Object.defineProperty(request, "signal", { value: init.signal }) : request;
 }
 
 export class Platform {

@@ -49,3 +49,11 @@ test("an abort reaches a hanging origin after a garbage collection", async () =>
   caller.abort();
   expect(onAbort).toHaveBeenCalledOnce();
 });
+
+test("a visitor's abort reaches a copy of the request", async () => {
+  const [{ platform, edge }, visitor] = [platformWithEdge(), new AbortController()];
+  await platform.serve(edge, "page", { signal: visitor.signal });
+  const copy = new Request(edge.script.serve.mock.calls[0][0]);
+  visitor.abort();
+  expect(copy.signal.aborted).toBe(true);
+});
