@@ -4,7 +4,9 @@
 
 import { cpSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
+import { COUNT_ENTRIES_MILLIS } from "../../control-plane/hub/receipts/purged-entry-counts.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
 import type { Program } from "../sites/program.node.ts";
 import { filePaths, ROOT } from "../tidy/source-tree.ts";
@@ -84,30 +86,18 @@ test("npm start runs the shop behind five regions", async () => {
   expect(started.output()).toContain("starting 5 regions");
 });
 
-/** How many cached responses a purge of this tag would remove. */
-async function entriesWith(tag: string): Promise<number> {
-  const response = await fetch(`http://127.0.0.1:${port - 1}/v1/purges`, {
-    method: "POST",
-    headers: { authorization: `Bearer ${clone.read(".meridian/token").trim()}`, "content-type": "application/json" },
-    body: JSON.stringify({ tags: [tag], dryRun: true }),
-  });
-  return (await response.json()).entries;
-}
-
-const entriesBeforePurges: number[] = [];
-
 test.each(steps)("$command", async ({ command, lines }) => {
-  const [, purgedTag] = /(?:--tag |"tags":\[")([\w-]+)/.exec(command) ?? [];
-  if (purgedTag !== undefined) entriesBeforePurges.push(await entriesWith(purgedTag));
   expect(await outputOf(command)).toMatch(patternOf(lines));
+  // A purge that follows another sooner gets no count of the entries that it removed.
+  if (command.includes("purge")) await sleep(COUNT_ENTRIES_MILLIS);
 });
 
 test("each purge has removed something, so that no screen warns of it", async () => {
-  expect(entriesBeforePurges.map((entries) => entries > 0)).toEqual([true, true]);
-  // A receipt may lack its count, for example if a shard fetched the purge before its hub sent it. Only a 0 is a warning.
-  const list = await clone.run("npx meridian purge list");
-  expect(list.match(/ admin /g), list).toHaveLength(2);
-  expect(list).not.toMatch(/ 0 +admin /);
+  const removed = async (): Promise<readonly number[]> => {
+    const list = await clone.run("npx meridian purge list");
+    return [...list.matchAll(/ (\d+) +admin /g)].map(([, entries]) => Number(entries));
+  };
+  await expect.poll(async () => (await removed()).map((entries) => entries > 0)).toEqual([true, true]);
 });
 
 test("the printed command removes the trial", async () => {
