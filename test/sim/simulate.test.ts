@@ -32,3 +32,10 @@ test("the plan of repeated fills advances an edge's clock that lags too far for 
   const { planOf, simulate } = await simulatorWith(undefined);
   expect((await simulate(planOf(94_002_486, "repeated-fills"), false)).findings).toEqual([]);
 });
+
+test("a cut-off shard gives up if every response of its shields expires on the way", async () => {
+  const { planOf, simulate } = await simulatorWith(undefined);
+  const { findings, story } = await simulate(planOf(131_839_046), true);
+  expect(story.join("\n")).toMatch(/shard:apac:1 .* 503 .*purged-while-filling/);
+  expect(findings).toEqual([]);
+});
