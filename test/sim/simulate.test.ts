@@ -33,9 +33,18 @@ test("the plan of repeated fills advances an edge's clock that lags too far for 
   expect((await simulate(planOf(94_002_486, "repeated-fills"), false)).findings).toEqual([]);
 });
 
-test("a cut-off shard gives up if every response of its shields expires on the way", async () => {
+test("an edge asks the origin if every response of the shields expires on its way to a cut-off shard", async () => {
   const { planOf, simulate } = await simulatorWith(undefined);
   const { findings, story } = await simulate(planOf(131_839_046), true);
-  expect(story.join("\n")).toMatch(/shard:apac:1 .* 503 .*purged-while-filling/);
+  expect(story.join("\n")).toMatch(/for (\w+): 503 \S+purged-while-filling.*edge:apac: fetch \d+ leaves for \1\b/s);
   expect(findings).toEqual([]);
+});
+
+test.each([
+  ["had expired before they left", "the-store-as-an-origin", 8],
+  ["were still valid", "a-date-proves-without-a-lease", 189],
+])("a cut-off shard has no excuse for giving up if its shield's responses %s", async (_, mutant, seed) => {
+  const { planOf, simulate } = await simulatorWith(mutant);
+  const { findings } = await simulate(planOf(seed, "cut-off"), false);
+  expect(findings.map(({ check }) => check)).toContain("gave-up-for-nothing");
 });

@@ -269,7 +269,7 @@ export const REGION_ERRORS: ErrorTexts = {
   ],
   "purged-while-filling": [
     503,
-    "every fetched response was outdated on arrival: either a cut-off region has a slow origin or a cut-off shield, or a large file keeps being purged",
+    "every fetched response was outdated on arrival: either a cut-off region got it too late from its origin or shield, or a large file keeps being purged",
     "npx meridian status shows cut links, and npx meridian purge list the purges.",
   ],
   "storage-failed": [
