@@ -1,6 +1,6 @@
 // Works out what reordering two routes would change: which requests match both, and which protections those would lose.
-// Errors and warnings check this before they advise moving a route. Invariant: no advised move admits a visitor without
-// credentials who was refused before.
+// Invariant: advice to move a route names each protection that the move would lose. Only the owner knows whether the
+// loss is intended, as it is for /admin/login before /admin/*.
 
 import { memoizedFor, remembered } from "../runtime/memoized.ts";
 import { normalizePart } from "../runtime/url/normal-url.ts";
@@ -69,7 +69,7 @@ const demandsCredentials = memoizedFor((route: Route): boolean =>
  * The protections that a request loses if the route `to` handles it instead of `from`. Replacing one credential check
  * by another, such as `password` by `jwt`, is no loss.
  */
-export function lostProtections(from: Route, to: Route): (Guard | "residency")[] {
+function lostProtections(from: Route, to: Route): (Guard | "residency")[] {
   const lost = new Set<Guard>();
   for (const [text, name] of guardsOf(from)) {
     const isReplaced = name !== "access" && demandsCredentials(to);
@@ -95,5 +95,5 @@ export function protectionsToKeep(route: Route, earlier: readonly Route[]): stri
       ? `the ${lost.join(" and ")} of the route ${other.name}`
       : [];
   });
-  return needed.length === 0 ? "" : `, and add ${needed.join(" and ")} to it`;
+  return needed.length === 0 ? "" : `, and add ${needed.join(" and ")} to it unless it is meant as an exception`;
 }

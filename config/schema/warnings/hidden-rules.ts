@@ -19,9 +19,9 @@ import {
   CLOSING,
   isSameRule,
   leavesResidency,
-  lostProtections,
   overlap,
   pathsOf,
+  protectionsToKeep,
   sharesHostAndMethod,
   sharesRequests,
 } from "../route-order.ts";
@@ -66,16 +66,20 @@ function conditionWarning(route: Route, following: Routes, routes: Routes): stri
   return `${detail}; ${remedyFor(route, first, routes)}${exceptionFor(route, first)}`;
 }
 
+/**
+ * **Decided: this warning advises no particular move.** A move also applies the later route's `rewrite` to the files,
+ * and its guard to other paths of `route`. Only the owner knows whether that is right.
+ */
 function endingsWarning(route: Route, following: Routes, routes: Routes): string | undefined {
   const endings = pathsOf(route).filter((path) => /^\*./.test(path));
   if (endings.length === 0 || isProtected(route)) return undefined;
-  // Search backwards for the last route whose access checks are bypassed. Moving `route` behind it fixes the earlier
-  // ones too.
+  // Name the last route whose access checks are avoided. Behind it, `route` is behind the earlier ones too.
   for (const later of following.toReversed()) {
     const hidden = { later, rules: guardsAvoided(route, later) };
     if (hidden.rules.length === 0 || isWithin(route, later) || !takesRequestsFrom(route, endings, later, routes))
       continue;
-    const remedy = reorderingFor(route, following.slice(0, following.indexOf(later) + 1));
+    const check = "which requests would change their route, and whether its settings suit them";
+    const remedy = `to guard them, that route must come before this one, but first check ${check}`;
     return `these files avoid ${described(hidden)}; ${remedy}${exceptionFor(route, hidden)}`;
   }
   return undefined;
@@ -90,41 +94,12 @@ const guardsAvoided = (route: Route, later: Route): Rule[] =>
     ? CLOSING.filter((name) => lacksGuard(route, later, name) && !switchesOff(route, name))
     : [];
 
-/**
- * Returns advice on reordering routes, so that `route` (such as `*.mp3`) cannot bypass the access checks of the later
- * routes in `passed`. The routes with such checks move before `route`. Their exceptions, such as /admin/login for
- * /admin/*, move with them. **Decided: a move is advised only if it reroutes nothing but the guarded files, and drops
- * no protection.** Otherwise the advice names a route that is in the way, because only the owner knows which route
- * should serve its files.
- */
-function reorderingFor(route: Route, passed: Routes): string {
-  const guarded = passed.filter((other) => guardsAvoided(route, other).length > 0);
-  const moved: Route[] = [];
-  for (const other of passed.toReversed()) {
-    if (guarded.includes(other) || moved.some((one) => sharesRequests(one, other))) moved.unshift(other);
-  }
-  const takers = passed.filter((other) => sharesRequests(other, route));
-  const hasOnlyGuardedPaths = (other: Route): boolean =>
-    guarded.includes(other) || guarded.some((one) => sharesRequests(one, other) && isWithin(other, one));
-  const movedTakers = takers.filter((other) => moved.includes(other));
-  const obstacle =
-    movedTakers.find((other) => !mayOvertake(other, route)) ?? movedTakers.find((other) => !hasOnlyGuardedPaths(other));
-  if (obstacle !== undefined)
-    return `that route must come before this one, but first check what a move does to the requests of routes such as ${obstacle.name}`;
-  if (movedTakers.length === takers.length) return "move this route after it";
-  return `put ${named(moved)} directly before this one`;
-}
-
 const named = (routes: Routes): string =>
   `the ${routes.length === 1 ? "route" : "routes"} ${routes.map(({ name }) => name).join(", ")}`;
 
 const described = ({ later, rules }: Hidden): string => `the ${rules.join(" and ")} of the later route ${later.name}`;
 
 const isAction = (rule: Rule): rule is keyof Actions => rule !== "bypass" && rule !== "residency";
-
-/** Whether `route` can move before `other` without any request losing a guard or its residency. */
-const mayOvertake = (route: Route, other: Route): boolean =>
-  lostProtections(other, route).length === 0 || !sharesRequests(route, other);
 
 /**
  * The clause that completes the advice to move `route` before the `passed` routes, if it would cache some of their
@@ -137,20 +112,19 @@ function bypassToKeep(route: Route, passed: Routes): string {
 }
 
 /**
- * Returns advice on making the `rules` of `later` apply to the requests that `route` takes from it. It picks the
- * simplest change that loses no protection.
+ * Returns advice on making the `rules` of `later` apply to the requests that `route` takes from it. It advises
+ * copying the rules only if `later` covers `route`. Otherwise one folder's guard would close other paths too.
  */
 function remedyFor(route: Route, { later, rules }: Hidden, routes: Routes): string {
   const [position, actions] = [routes.indexOf(route), rules.filter(isAction)];
   const passed = routes.slice(position, routes.indexOf(later));
-  if (isWithin(route, later)) {
-    const isNewToSite = actions.every((name) => routes.every((one) => layersOf(one).site[name] === undefined));
-    if (actions.length === rules.length && isNewToSite)
-      return "move that to `actions` beside `routes`, which hold for all routes";
-  } else if (passed.every((other) => mayOvertake(later, other))) {
+  if (!isWithin(route, later)) {
     const place = position === 0 ? "first" : "directly before this one";
-    return `put the route ${later.name} ${place}${bypassToKeep(later, passed)}`;
+    return `put the route ${later.name} ${place}${protectionsToKeep(later, passed)}${bypassToKeep(later, passed)}`;
   }
+  const isNewToSite = actions.every((name) => routes.every((one) => layersOf(one).site[name] === undefined));
+  if (actions.length === rules.length && isNewToSite)
+    return "move that to `actions` beside `routes`, which hold for all routes";
   return actions.some((name) => layersOf(route).route[name] !== undefined)
     ? "give both routes the same settings, as strict as each has them"
     : "give this route the same settings";

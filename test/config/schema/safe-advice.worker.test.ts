@@ -93,25 +93,26 @@ function following(site: Site, complaint: string, advice: string): Site {
   const moved = (route: Route, to: number): Site => ({ ...site, routes: without(route).toSpliced(to, 0, route) });
   const given = (actions: Actions): Route => ({ ...own, actions: { ...own.actions, ...actions } });
   const changed = (actions: Actions): Site => ({ ...site, routes: routes.with(routes.indexOf(own), given(actions)) });
-  if (/^put the route \w+ first$/.test(advice)) return moved(later, 0);
-  const ahead = /^put the routes? (.+) directly before this one$/.exec(advice)?.[1]?.split(", ").map(named);
-  if (ahead !== undefined) {
-    const others = routes.filter((one) => !ahead.includes(one));
-    return { ...site, routes: others.toSpliced(others.indexOf(own), 0, ...ahead) };
+  if (advice.includes("that route must come before this one")) {
+    const next = moved(later, routes.indexOf(own));
+    // The move may hide a narrower route. That is an error, which has its own advice.
+    const [error = ""] = complaintsAbout(next);
+    return checked(next).kind === "valid" ? next : following(next, error, error);
   }
-  if (advice === "move this route after it") return moved(own, routes.indexOf(later));
-  if (advice.includes("but first check")) return site;
   if (advice === "give this route the same settings") return changed(later.actions ?? {});
   if (advice.startsWith("move that to `actions`")) return { ...site, actions: { ...site.actions, ...later.actions } };
   if (advice.startsWith("remove this route")) return { ...site, routes: without(own) };
   const [, switches] = /^if it is intended, write actions: (.*) on this route$/.exec(advice) ?? [];
   if (switches !== undefined) return changed(runInNewContext(`(${switches})`));
-  expect(advice).toMatch(/put this (one|route) first/);
+  expect(advice).toMatch(/put (this one|this route|the route \w+) (first|directly before this one)/);
+  const raised = advice.startsWith("put the route") ? later : own;
+  const position = advice.includes("directly before") ? routes.indexOf(own) : 0;
   const added = [...advice.matchAll(/the (\w+) of the route (\w+)/g)].map(([, guard = "", name]) => [
     guard,
     named(name).actions?.[guard],
   ]);
-  return { ...site, routes: [given(Object.fromEntries(added)), ...without(own)] };
+  const actions = { ...raised.actions, ...Object.fromEntries(added) };
+  return { ...site, routes: without(raised).toSpliced(position, 0, { ...raised, actions }) };
 }
 
 const admin = (actions: Actions): Route => at("admin", ["/admin/*"], actions);
@@ -137,10 +138,6 @@ test.each<[string, Site]>([
   ["the same on a closed site", { actions: TEAM, routes: [FILES, admin(ADMIN), ALL] }],
   ["endings before a closed site's open folder", { actions: TEAM, routes: [FILES, HOOKS, admin(ADMIN), ALL] }],
   ["endings before an open folder and two guards", { actions: TEAM, routes: [FILES, HOOKS, KEYS, admin(ADMIN), ALL] }],
-  [
-    "endings before an open folder inside a guarded one",
-    { actions: TEAM, routes: [FILES, at("keys", ["/admin/keys/*"], { password: false }), admin(ADMIN), ALL] },
-  ],
 ])("the advice for %s opens nothing", async (_case, site) => {
   const [complaint = ""] = complaintsAbout(site);
   const [, ...pieces] = complaint.split("; ");
@@ -155,7 +152,8 @@ test.each<[string, Site]>([
 
 test("the move of a route by endings closes every guarded folder, and ends the warning", async () => {
   const site = { routes: [FILES, KEYS, admin(SIGNED), ALL] };
-  const mended = following(site, complaintsAbout(site).join(), "move this route after it");
+  const [complaint = ""] = complaintsAbout(site);
+  const mended = following(site, complaint, complaint);
   expect((await openIn(site)).join()).toContain("/admin/keys/a.png");
   expect((await openIn(mended)).join()).not.toContain("/admin/");
   expect(complaintsAbout(mended)).toEqual([]);
@@ -173,8 +171,27 @@ test.each([
 });
 
 test("two different access rules are not replaced by one of them", () => {
-  const [complaint] = complaintsAbout({ routes: [beta(OFFICE), admin(NOT_NZ), ALL] });
+  const [ofFolder] = complaintsAbout({ routes: [beta(OFFICE), admin(NOT_NZ), ALL] });
+  expect(ofFolder).toContain("; put the route admin first, and add the access of the route beta to it");
+  const pages = { ...PAGES, actions: OFFICE };
+  const [complaint] = complaintsAbout({ actions: NOT_NZ, routes: [pages, { ...ALL, actions: NOT_NZ }] });
   expect(complaint).toMatch(/; give both routes the same settings, as strict as each has them$/);
+});
+
+test.each<[string, Site]>([
+  ["a closed site", { actions: TEAM, routes: [beta(), admin({ ...OFFICE, password: false }), ALL] }],
+  ["a condition with a password", { routes: [beta(TEAM), admin(OFFICE), ALL] }],
+])("the advice for %s does not spread a folder's guard to other paths", async (_case, site) => {
+  const [complaint = ""] = complaintsAbout(site);
+  const mended = following(site, complaint, complaint.split("; ")[1] ?? "");
+  const tester = { cookie: "beta=1", authorization: `Basic ${btoa("team:tea")}` };
+  expect(await outcome(mended, "/a", "GET", tester)).toBe("origin");
+  expect(await outcome(mended, "/admin/a", "GET", tester)).toBe(403);
+});
+
+test("a hidden route, which may be a login page, is told that an exception needs no guard", () => {
+  const [complaint] = complaintsAbout({ routes: [admin(JWT), at("login", ["/admin/login"]), ALL] });
+  expect(complaint).toMatch(/, and add the jwt of the route admin to it unless it is meant as an exception$/);
 });
 
 function signed(path: string, key: keyof typeof SECRETS): string {
