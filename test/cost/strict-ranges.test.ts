@@ -215,8 +215,11 @@ describe.each([
   });
 });
 
-test("a new isolate after config apply repeats a request whose own range got an error", async () => {
-  const server = { size: SOUND, isLenient: true, isSloppy: true, failsAt: 3 };
+test.each([
+  ["a shared fill", 2],
+  ["its own fill", 3],
+])("a new isolate after config apply repeats a request whose range got an error in %s", async (_, failsAt) => {
+  const server = { size: SOUND, isLenient: true, isSloppy: true, failsAt };
   const files = await FileSite.start("IAD", { ...server, route: SAME_FOR_ALL });
   await applyRoute(files.site, { ...SAME_FOR_ALL, ttl: { defaultSeconds: 300 } });
   await files.site.pass(2_000);
