@@ -86,6 +86,19 @@ test("deploying a residency that is already applied keeps the other pages, altho
   expect(pagesIn("enam", "weur", "apac")).toEqual([PAGES, PAGES, PAGES]);
 });
 
+test("adding a region under an applied residency keeps the other pages, although the shards restart first", async () => {
+  const { platform, fillDisks, apply, check, pagesIn } = await siteWithShards();
+  await apply(RESIDENT_RECORDS);
+  await fillDisks();
+  const { config } = platform.parts;
+  platform.isBehind = (name) => /^hub:(enam|weur|apac)/.test(name);
+  platform.deploy({ ...config, regions: { ...config.regions, oc: { shards: 2 } } });
+  expect(await check()).toBe("regions-behind");
+  platform.isBehind = () => false;
+  expect(await check()).toBe("same");
+  expect(pagesIn("enam", "weur", "apac")).toEqual([PAGES, PAGES, PAGES]);
+});
+
 test("a silent hub makes no shard forget an applied residency", async () => {
   const { platform, fillDisks, apply, deploy, check, pagesIn } = await siteWithShards();
   await apply(RESIDENT_RECORDS);
