@@ -1,6 +1,6 @@
 // Works out what reordering two routes would change: which requests match both, and which protections those would lose.
-// Invariant: advice to move a route names each protection that the move would lose. Only the owner knows whether the
-// loss is intended, as it is for /admin/login before /admin/*.
+// Errors and warnings name those protections, and leave the decision to the owner. A loss may be intended, as it is for
+// /admin/login before /admin/*.
 
 import { memoizedFor, remembered } from "../runtime/memoized.ts";
 import { normalizePart } from "../runtime/url/normal-url.ts";
@@ -83,11 +83,11 @@ export const leavesResidency = ({ residency }: Route, to: Route): boolean =>
   residency !== undefined && !to.residency?.every((region) => residency.includes(region));
 
 /**
- * The clause that completes the advice to move `route` before the `earlier` routes, such as ", and add the jwt of the
- * route admin to it". Empty if the move loses no protection. Actions that `route` switches off do not count.
+ * The protections that requests lose if `route` moves before the `earlier` routes, such as "the jwt of the route
+ * admin". Empty if there are none. Actions that `route` switches off do not count.
  */
-export function protectionsToKeep(route: Route, earlier: readonly Route[]): string {
-  const needed = earlier.flatMap((other) => {
+export function lostByMove(route: Route, earlier: readonly Route[]): string {
+  const losses = earlier.flatMap((other) => {
     const lost = lostProtections(other, route).filter(
       (name) => name === "residency" || route.actionsFrom?.route[name] !== false,
     );
@@ -95,5 +95,11 @@ export function protectionsToKeep(route: Route, earlier: readonly Route[]): stri
       ? `the ${lost.join(" and ")} of the route ${other.name}`
       : [];
   });
-  return needed.length === 0 ? "" : `, and add ${needed.join(" and ")} to it unless it is meant as an exception`;
+  return losses.join(" and ");
+}
+
+/** The clause that completes the advice to move a hidden `route` before the `earlier` routes. It may be empty. */
+export function protectionsToKeep(route: Route, earlier: readonly Route[]): string {
+  const lost = lostByMove(route, earlier);
+  return lost === "" ? "" : `, and add ${lost} to it unless it is meant as an exception`;
 }

@@ -19,9 +19,9 @@ import {
   CLOSING,
   isSameRule,
   leavesResidency,
+  lostByMove,
   overlap,
   pathsOf,
-  protectionsToKeep,
   sharesHostAndMethod,
   sharesRequests,
 } from "../route-order.ts";
@@ -112,15 +112,20 @@ function bypassToKeep(route: Route, passed: Routes): string {
 }
 
 /**
- * Returns advice on making the `rules` of `later` apply to the requests that `route` takes from it. It advises
- * copying the rules only if `later` covers `route`. Otherwise one folder's guard would close other paths too.
+ * Returns advice on making the `rules` of `later` apply to the requests that `route` takes from it. **Decided: unless
+ * `later` covers `route`, neither is told to copy the other's guard.** A folder's password would close the whole site
+ * to testers, and the testers' password would close the folder to everybody else.
  */
 function remedyFor(route: Route, { later, rules }: Hidden, routes: Routes): string {
   const [position, actions] = [routes.indexOf(route), rules.filter(isAction)];
   const passed = routes.slice(position, routes.indexOf(later));
   if (!isWithin(route, later)) {
-    const place = position === 0 ? "first" : "directly before this one";
-    return `put the route ${later.name} ${place}${protectionsToKeep(later, passed)}${bypassToKeep(later, passed)}`;
+    const lost = lostByMove(later, passed);
+    const move =
+      lost === ""
+        ? `put the route ${later.name} ${position === 0 ? "first" : "directly before this one"}`
+        : `the route ${later.name} must come before this one, but first check whether its requests need ${lost}`;
+    return move + bypassToKeep(later, passed);
   }
   const isNewToSite = actions.every((name) => routes.every((one) => layersOf(one).site[name] === undefined));
   if (actions.length === rules.length && isNewToSite)

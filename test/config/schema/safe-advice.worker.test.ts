@@ -104,9 +104,10 @@ function following(site: Site, complaint: string, advice: string): Site {
   if (advice.startsWith("remove this route")) return { ...site, routes: without(own) };
   const [, switches] = /^if it is intended, write actions: (.*) on this route$/.exec(advice) ?? [];
   if (switches !== undefined) return changed(runInNewContext(`(${switches})`));
-  expect(advice).toMatch(/put (this one|this route|the route \w+) (first|directly before this one)/);
-  const raised = advice.startsWith("put the route") ? later : own;
-  const position = advice.includes("directly before") ? routes.indexOf(own) : 0;
+  // This owner decides that the moved route needs every guard that the advice names.
+  expect(advice).toMatch(/put (this one|this route|the route \w+) first|(directly|must come) before this one/);
+  const raised = /^(put )?the route/.test(advice) ? later : own;
+  const position = advice.includes("before this one") ? routes.indexOf(own) : 0;
   const added = [...advice.matchAll(/the (\w+) of the route (\w+)/g)].map(([, guard = "", name]) => [
     guard,
     named(name).actions?.[guard],
@@ -172,7 +173,7 @@ test.each([
 
 test("two different access rules are not replaced by one of them", () => {
   const [ofFolder] = complaintsAbout({ routes: [beta(OFFICE), admin(NOT_NZ), ALL] });
-  expect(ofFolder).toContain("; put the route admin first, and add the access of the route beta to it");
+  expect(ofFolder).toContain("but first check whether its requests need the access of the route beta");
   const pages = { ...PAGES, actions: OFFICE };
   const [complaint] = complaintsAbout({ actions: NOT_NZ, routes: [pages, { ...ALL, actions: NOT_NZ }] });
   expect(complaint).toMatch(/; give both routes the same settings, as strict as each has them$/);
@@ -187,6 +188,13 @@ test.each<[string, Site]>([
   const tester = { cookie: "beta=1", authorization: `Basic ${btoa("team:tea")}` };
   expect(await outcome(mended, "/a", "GET", tester)).toBe("origin");
   expect(await outcome(mended, "/admin/a", "GET", tester)).toBe(403);
+});
+
+test("a public folder is not told to add the password of a route for testers", () => {
+  const [complaint] = complaintsAbout({ routes: [beta(TEAM), at("api", ["/api/*"], RATE), ALL] });
+  expect(complaint?.split("; ")[1]).toBe(
+    "the route api must come before this one, but first check whether its requests need the password of the route beta",
+  );
 });
 
 test("a hidden route, which may be a login page, is told that an exception needs no guard", () => {
