@@ -38,6 +38,8 @@ class FileSite {
   /** The ranges that were requested from the origin; "whole" for a request without one. */
   readonly requests: string[] = [];
   version = 0;
+  /** Replaces the file's default `Cache-Control`. */
+  cacheControl?: string;
   site!: SlowSite;
   readonly #options: ServerOptions;
   readonly #from: string;
@@ -90,6 +92,7 @@ class FileSite {
     const etag = `"${this.version}"`;
     const range = (request.get("if-range") ?? etag) === etag ? request.get("range")?.slice("bytes=".length) : undefined;
     const headers = { "content-type": "video/mp4", "accept-ranges": "bytes", etag };
+    if (this.cacheControl) headers["cache-control"] = this.cacheControl;
     const error = { takes: TAKES, body: "", cacheControl: "" };
     this.requests.push(range ?? "whole");
     if (this.requests.length === failsAt) return { ...error, status: 503 };
@@ -215,11 +218,8 @@ describe.each([
   });
 });
 
-test.each([
-  ["a shared fill", 2],
-  ["its own fill", 3],
-])("a new isolate after config apply repeats a request whose range got an error in %s", async (_, failsAt) => {
-  const server = { size: SOUND, isLenient: true, isSloppy: true, failsAt };
+test("a new isolate after config apply repeats a request whose own range got an error", async () => {
+  const server = { size: SOUND, isLenient: true, isSloppy: true, failsAt: 3 };
   const files = await FileSite.start("IAD", { ...server, route: SAME_FOR_ALL });
   await applyRoute(files.site, { ...SAME_FOR_ALL, ttl: { defaultSeconds: 300 } });
   await files.site.pass(2_000);
@@ -227,4 +227,18 @@ test.each([
   const visits = await files.site.until(Promise.all([files.request("7-99"), ...others]));
   expect(files.requests.length).toBeGreaterThan(server.failsAt);
   expect(visits.map(({ status }) => status)).toEqual([206, 206, 206, 206]);
+});
+
+test("a region that revalidates with one visitor's range keeps the error of the shield's repetition from others", async () => {
+  const files = await FileSite.start("AMS", { size: SOUND, isLenient: true, isSloppy: true, route: SAME_FOR_ALL });
+  files.cacheControl = "public, no-cache";
+  for (const _ of [1, 2, 3]) await files.play();
+  // Only the shield loses the file.
+  files.cacheControl = "no-store";
+  await files.site.until(files.site.visit("/clip.mp4", { from: "IAD", headers: { "accept-encoding": "identity" } }));
+  files.cacheControl = "public, no-cache";
+  await files.site.pass(1_500);
+  const others = [1, 2, 3].map(() => files.request("0-999", { after: 50 }));
+  const visits = await files.site.until(Promise.all([files.request("-500"), ...others]));
+  expect(visits.map(({ status }) => status)).toEqual([500, 206, 206, 206]);
 });

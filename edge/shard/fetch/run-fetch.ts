@@ -140,12 +140,7 @@ function conclude(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): 
   }
   const isOfRange = mayBeErrorOfRange(fetch, response);
   // An error that one client's range may have caused is withheld from other requests. Only a shared flight has any.
-  // The reason `part` does not mark it as personal, so an edge that meets a newer configuration still retries.
   const excludesWaiters = isOfRange && fetch.flight.shared;
-  const passOnUnstored = (reason: string, isShareable: boolean): Promise<FetchResult> =>
-    isShareable && excludesWaiters
-      ? passOn(ports, fetch, fetched, { reason: "part", isShareable: false })
-      : passOn(ports, fetch, fetched, { reason, isShareable });
   const decision = decideStore(
     { method: request.method, url: fetch.url, headers: request.headers, personal: fetch.personal },
     { status: response.status, headers: response.headers, bornAt, receivedAt: response.responseAt },
@@ -154,11 +149,11 @@ function conclude(ports: FetchPorts, fetch: Fetch, response: UpstreamResponse): 
   if (decision.kind === "refuse" || response.meta?.personal === true || request.method !== "GET") {
     const reason = decision.kind === "refuse" ? decision.reason : request.method === "GET" ? "personal" : "method";
     const isShareable = decision.kind === "refuse" && decision.shareable && response.meta?.personal !== true;
-    return passOnUnstored(reason, isShareable);
+    return passOn(ports, fetch, fetched, { reason, isShareable: isShareable && !excludesWaiters });
   }
   // mutant: error-stored-instead
   if (wouldReplaceByError(ports, fetch, response.status) || isOneClientsError(ports, fetch, response)) {
-    return passOnUnstored("status", !fetch.personal);
+    return passOn(ports, fetch, fetched, { reason: "status", isShareable: !fetch.personal && !excludesWaiters });
   }
   if (wouldEvictFile(ports, fetch, response) || isOfRange)
     return passOn(ports, fetch, fetched, { reason: "status", isShareable: false });
