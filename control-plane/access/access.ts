@@ -146,8 +146,7 @@ export const bearerToken = (header: string | null | undefined): string | undefin
 
 /** The result of an access check. If denied, any one of the scopes in `missing` would suffice. */
 export type Authorization =
-  | { readonly kind: "allowed" }
-  | { readonly kind: "denied"; readonly missing: readonly AccessScope[] };
+  { readonly kind: "allowed" } | { readonly kind: "denied"; readonly missing: readonly AccessScope[] };
 
 /** Whether the token has one of the sufficient scopes. `admin` always suffices. */
 export function authorize(record: Pick<TokenRecord, "scopes">, enough: readonly AccessScope[]): Authorization {

@@ -22,8 +22,7 @@ export interface LocalFault {
 }
 
 export type ParsedFault =
-  | { readonly kind: "fault"; readonly fault: LocalFault }
-  | { readonly kind: "invalid"; readonly detail: string };
+  { readonly kind: "fault"; readonly fault: LocalFault } | { readonly kind: "invalid"; readonly detail: string };
 
 /** The kinds of faults, with their arguments, as the help lists them. */
 export const FAULT_KINDS: Readonly<Record<string, string>> = {

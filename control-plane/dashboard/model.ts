@@ -77,8 +77,7 @@ export interface PageProblem {
 
 /** The outcome of a request: a valid response, or why there is none. */
 export type PageResult<Value> =
-  | { readonly kind: "value"; readonly value: Value }
-  | { readonly kind: "problem"; readonly problem: PageProblem };
+  { readonly kind: "value"; readonly value: Value } | { readonly kind: "problem"; readonly problem: PageProblem };
 
 /**
  * The API responses that single panels display. A failed request is reported in that panel only. Each is absent until

@@ -30,8 +30,7 @@ const CLI_CONNECT_MILLIS = 5_000;
 
 /** The outcome of a request: the response and its status, or the reason that there is none. */
 export type ApiResult<Value> =
-  | { readonly kind: "response"; readonly value: Value; readonly status: number }
-  | FailedCall;
+  { readonly kind: "response"; readonly value: Value; readonly status: number } | FailedCall;
 export interface FailedCall {
   readonly kind: "failed";
   readonly failure: CommandFailure;

@@ -8,8 +8,7 @@ import type { Scope } from "./event.ts";
 
 /** A normalized scope, or why the text is invalid. */
 export type ParsedScope =
-  | { readonly kind: "scope"; readonly scope: Scope }
-  | { readonly kind: "invalid"; readonly detail: string };
+  { readonly kind: "scope"; readonly scope: Scope } | { readonly kind: "invalid"; readonly detail: string };
 
 /** The member of the API's bodies that lists each kind of scope. */
 export const SCOPE_FIELDS = { url: "urls", prefix: "prefixes", tag: "tags", host: "hosts" } as const;

@@ -8,8 +8,7 @@ import { wholeSite } from "./sites.ts";
 
 /** The result of checking the relay's token. `text` is a message for the operator. */
 export type TokenVerdict =
-  | { readonly kind: "accepted" }
-  | { readonly kind: "refused" | "limited" | "unchecked"; readonly text: string };
+  { readonly kind: "accepted" } | { readonly kind: "refused" | "limited" | "unchecked"; readonly text: string };
 
 const OF_TOKEN: readonly string[] = ["token-missing", "token-unknown", "token-expired", "scope-missing"];
 /**

@@ -38,9 +38,7 @@ interface Reader {
 }
 
 type End =
-  | { readonly kind: "open" }
-  | { readonly kind: "complete" }
-  | { readonly kind: "broken"; readonly cause: unknown };
+  { readonly kind: "open" } | { readonly kind: "complete" } | { readonly kind: "broken"; readonly cause: unknown };
 
 export class BodyBuffer {
   #blocks: Block[] = [];

@@ -43,8 +43,7 @@ export interface ShopVisit {
  * many isolates without common state, so its pages show when they were rendered.
  */
 export type Edition =
-  | { readonly kind: "local"; readonly versions: Versions }
-  | { readonly kind: "public"; readonly now: EpochMillis };
+  { readonly kind: "local"; readonly versions: Versions } | { readonly kind: "public"; readonly now: EpochMillis };
 
 /**
  * The lifetime of a page that shows when it was rendered. Browsers do not cache it, and it has no validators: a 304

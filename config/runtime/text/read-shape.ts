@@ -6,8 +6,7 @@ import * as z from "zod";
 import { expectationOf } from "./expectation.ts";
 
 export type ReadShape<Value> =
-  | { readonly success: true; readonly data: Value }
-  | { readonly success: false; readonly error: z.ZodError };
+  { readonly success: true; readonly data: Value } | { readonly success: false; readonly error: z.ZodError };
 
 /** The message for an error whose schema has none of its own. */
 function describeIssue(issue: z.core.$ZodRawIssue): string | undefined {

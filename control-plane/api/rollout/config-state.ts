@@ -9,8 +9,7 @@ import type { RolloutState } from "../../hub/rollout/messages.ts";
 import type { ConfigState } from "./schemas.ts";
 
 export type HubsRollout =
-  | { readonly region: RegionId; readonly state: RolloutState }
-  | { readonly region: RegionId; readonly reason: string };
+  { readonly region: RegionId; readonly state: RolloutState } | { readonly region: RegionId; readonly reason: string };
 
 /** Merges the hubs' reports, preferring that of the region `first`. Undefined if no hub has responded. */
 export function configState(reports: readonly HubsRollout[], first: RegionId): ConfigState | undefined {
