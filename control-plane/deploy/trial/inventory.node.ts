@@ -94,7 +94,7 @@ export async function deleteTrial(
   await account.renew?.();
   for (const name of own) {
     // Deleting needs `force`, because the two Workers are bound to each other.
-    const path = `/accounts/${account.id}/workers/services/${name}?force=true`;
+    const path = `/accounts/${account.id}/workers/workers/${name}?force=true`;
     const result = await account.call(path, z.unknown(), "DELETE");
     if (result.kind === "failed") remaining.set(name, `Cloudflare did not delete ${name}: ${result.detail}.`);
   }

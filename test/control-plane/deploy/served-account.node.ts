@@ -5,11 +5,11 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import { onTestFinished } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { type Account, callerOf } from "../../../control-plane/deploy/account/account.node.ts";
 import { ACCOUNT_ID, API_TOKEN, StandInAccount } from "../../package/cloudflare/account.node.ts";
 
-/** A new account, until the test ends. */
+/** A new account, until the test ends. The test fails if it calls a route that is unknown or deprecated. */
 export async function servedAccount(): Promise<{
   readonly cloud: StandInAccount;
   readonly account: Account;
@@ -24,7 +24,10 @@ export async function servedAccount(): Promise<{
     response.writeHead(cloudResponse.status).end(await cloudResponse.text());
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => void server.close());
+  onTestFinished(() => {
+    server.close();
+    expect(cloud.unknownCalls).toEqual([]);
+  });
   const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const headers = { authorization: `Bearer ${API_TOKEN}` };
   // Like that of `wrangler login`, the token works until `endLogin`, and again after a renewal.
