@@ -2,7 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { gunzipSync, gzipSync, zstdDecompressSync } from "node:zlib";
-import { beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { WORKER_ADDRESS } from "./fixture/headers.ts";
 import { addressOf } from "./fixture/places.ts";
 import { CACHEABLE, useSite } from "./fixture/site.node.ts";
@@ -43,7 +43,9 @@ describe.each([
   ["rewrites", true],
   ["leaves", false],
 ])("if the platform %s Accept-Encoding", (name, acceptEncoding) => {
-  beforeAll(() => site.platform.set({ rules: { acceptEncoding } }));
+  // The origin sees what the script sends. origin-encodings.test.ts has the platform's own choice.
+  beforeAll(() => site.platform.set({ rules: { acceptEncoding, originEncodings: false } }));
+  afterAll(() => site.platform.set({ rules: { originEncodings: true } }));
 
   test.each([
     ["", "plain"],

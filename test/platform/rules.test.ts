@@ -21,7 +21,10 @@ site.serve("/text", (_, response) =>
 site.serve("/style.css", (_, response) => response.end("p {}"));
 site.serve("/broken", (_, response) => response.destroy());
 for (const status of [200, 206])
-  site.serve(`/${status}`, (_, response) => response.writeHead(status, { "content-encoding": "gzip" }).end(PACKED));
+  site.serve(`/${status}`, (_, response) =>
+    response.writeHead(status, { "content-encoding": "gzip", "content-length": PACKED.length }).end(PACKED),
+  );
+site.serve("/asked", ({ headers }, response) => response.writeHead(200, { asked: headers["accept-encoding"] }).end());
 
 const get = (path: string) => site.platform.fetch(path, { headers: { "accept-encoding": "deflate" } });
 const textOf = async (path: string) => (await get(path)).text;
@@ -34,6 +37,20 @@ const headersOf = (url: string, init = {}) =>
 async function isSecondFetchCached(init = {}): Promise<boolean> {
   await get(`/relay?url=${ORIGIN}/style.css`);
   return (await headersOf(`${ORIGIN}/style.css`, init))["cf-cache-status"] === "HIT";
+}
+
+/** What the origin is asked for if the script accepts no encoding, and what the script then sees of a body in gzip. */
+async function withoutEncodings(): Promise<unknown> {
+  const plain = { "accept-encoding": "identity" };
+  const asked = [];
+  for (const origin of [ORIGIN, "http://origin.example.com"])
+    for (const headers of [plain, { ...plain, range: "bytes=0-0" }])
+      asked.push((await headersOf(`${origin}/asked`, { headers })).asked);
+  const arrivalOf = async (status: number) => {
+    const headers = await headersOf(`http://origin.example.com/${status}`, { headers: plain });
+    return [headers["content-encoding"], "content-length" in headers];
+  };
+  return { asked, whole: await arrivalOf(200), part: await arrivalOf(206) };
 }
 
 let objects = 0;
@@ -100,6 +117,11 @@ const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, o
     () => Promise.all([200, 206].map(async (status) => (await get(`/relay?url=${ORIGIN}/${status}`)).body)),
     [Buffer.from("text"), PACKED],
     [PACKED, PACKED],
+  ],
+  originEncodings: [
+    withoutEncodings,
+    { asked: ["gzip, br", "identity", "gzip", "gzip"], whole: [undefined, false], part: ["gzip", true] },
+    { asked: Array(4).fill("identity"), whole: ["gzip", true], part: ["gzip", true] },
   ],
   compression: [
     async () => {

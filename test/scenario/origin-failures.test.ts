@@ -161,7 +161,8 @@ describe("an origin", () => {
     });
     const cookies = await send(port, "/cookies");
     expect(cookies.headers?.filter(([name]) => name === "set-cookie")).toHaveLength(2);
-    expect(await send(port, "/gzip")).toMatchObject({
+    // Miniflare, like Cloudflare, decodes an encoding that the Worker's request does not accept.
+    expect(await send(port, "/gzip", { headers: { "accept-encoding": "gzip" } })).toMatchObject({
       text: "not really gzip",
       headers: expect.arrayContaining([["content-encoding", "gzip"]]),
     });

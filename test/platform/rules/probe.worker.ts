@@ -24,7 +24,7 @@ async function probe(request: Request, env: Environment, storage?: DurableObject
         Object.fromEntries((await fetch(url, JSON.parse(searchParams.get("init") ?? "{}"))).headers),
       );
     case "relay": {
-      const response = await fetch(url, { encodeResponseBody: "manual" });
+      const response = await fetch(url, { headers: { "accept-encoding": "gzip" }, encodeResponseBody: "manual" });
       return new Response(response.body, { status: response.status, headers: response.headers, encodeBody: "manual" });
     }
     case "together":

@@ -14,7 +14,7 @@ interface Env extends Environment {
   readonly ORIGIN: string;
 }
 
-const PASSED_ON = /^(?:x-|content-length$|upgrade$)/;
+const PASSED_ON = /^(?:x-|accept-encoding$|content-length$|upgrade$)/;
 
 export class ClientObject extends DurableObject<Env> {
   readonly #client: WorkerOriginClient;
