@@ -1,6 +1,6 @@
 // The benchmark's medians, spreads and ratios.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { quantile, ratiosTo, spreadOf } from "./ratios.ts";
 
@@ -14,9 +14,9 @@ test.each([
   expect(quantile(values, share)).toBe(expected);
 });
 
-test("a machine that is slow for some blocks changes no ratio", () => {
+test("a machine that is slow for some blocks changes no ratio", async () => {
   const block = fc.double({ min: 1, max: 1000, noNaN: true });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(block, { minLength: 1 }), fc.double({ min: 0.1, max: 10, noNaN: true }), (base, factor) => {
       const ratios = ratiosTo(
         base,

@@ -1,6 +1,6 @@
 // URLs, and everything that is normalized, matched or signed by them; IP addresses and places.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LIMITS } from "../../config/limits.ts";
 import { parseIpAddress } from "../../config/runtime/geo/ip-address.ts";
 import { clientNetwork, parseIpNetwork } from "../../config/runtime/geo/ip-network.ts";
@@ -158,7 +158,7 @@ export const ADDRESSES: readonly Target[] = [
 
   target(
     "purge-of-another-spelling",
-    fc.tuple(configurations, urls, fc.infiniteStream(fc.nat(3))),
+    fc.tuple(configurations, urls, fc.iterator(fc.nat(3), { minLength: Number.POSITIVE_INFINITY })),
     ([config, text, dice]) => {
       const normal = normalizeUrl(text);
       const route = normal.kind === "url" ? routed(config, normal.url) : undefined;

@@ -1,6 +1,6 @@
 // HTTP headers of clients and origins.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LIMITS } from "../../config/limits.ts";
 import { formatClientAssertion, parseClientAssertion } from "../../config/rpc/client-assertion.ts";
 import { dictionaryOf, listOf } from "../../config/runtime/http/structured.ts";

@@ -2,7 +2,7 @@
 // knows, mixed with difficult ones: names of inherited members, control characters, half characters, escapes and large
 // numbers.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** Names that plain objects have without being given them. */
 export const INHERITED = [

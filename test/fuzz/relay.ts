@@ -1,6 +1,6 @@
 // The requests that a site sends to the relay.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   parsePrefixScope,
   parseTagScope,

@@ -1,6 +1,6 @@
 // The breaker: when it opens, which requests test the origin, and which results count.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis, millis } from "../../config/runtime/units.ts";
 import { type Approval, BREAKER_RUN_MILLIS, Breaker, isFailureStatus, partOf } from "../../origin/breaker.ts";
@@ -164,13 +164,13 @@ describe("a breaker", () => {
     expect(breaker.acquire(at(0))).toEqual({ kind: "open", retryIn: 1000 });
   });
 
-  test("has at most one probe in flight and recovers with the origin, in any sequence", () => {
+  test("has at most one probe in flight and recovers with the origin, in any sequence", async () => {
     const action = fc.record({
       kind: fc.constantFrom("ask", "settle"),
       pass: fc.nat(600),
       result: fc.constantFrom("success" as const, "failure" as const, "abandoned" as const),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 3 }), fc.array(action, { maxLength: 100 }), (failures, history) => {
         const breaker = breakerOf(failures);
         const approvals: Approval[] = [];

@@ -1,6 +1,6 @@
 // Failover between the origins of a site: which one gets a request, and when the next one gets it, too.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Readiness } from "../../origin/breaker.ts";
 import { type Elsewhere, type FailoverRules, fetchWithFailover } from "../../origin/failover.ts";
@@ -141,7 +141,7 @@ test("in any state, nothing is repeated that may have arrived, and a working ori
   });
   const kinds = fc.constantFrom("safe", "resendable", "upload");
   await fc.assert(
-    fc.asyncProperty(kinds, fc.array(state, { minLength: 1, maxLength: 5 }), async (kind, found) => {
+    fc.property(kinds, fc.array(state, { minLength: 1, maxLength: 5 }), async (kind, found) => {
       const { tried, by } = await send(kind, found);
       const states = [...tried].map((name) => found[name.charCodeAt(0) - 97]);
       expect(new Set(tried).size).toBe(tried.length);

@@ -1,6 +1,6 @@
 // The origin client with a simulated clock: slots, timeouts, retries, the breaker, and clients that disconnect.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../config/runtime/units.ts";
 import {
@@ -442,7 +442,7 @@ test("for any behaviour of origins and clients, every request gets one outcome a
     fc.record({ kind: fc.constant("advance" as const), by: fc.nat(20_000) }),
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 60 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 60 }), async (steps) => {
       const { world, client } = setUp({ maxConcurrent: 2, maxQueued: 3, breakerFailures: 3, queueTimeoutSeconds: 10 });
       const started: { outcome?: unknown }[] = [];
       const controllers: AbortController[] = [];
@@ -496,8 +496,8 @@ test.each([
   expect(isRepeatable(method, body, error)).toBe(expected);
 });
 
-test("retries never exceed the saved budget and the share of requests together", () => {
-  fc.assert(
+test("retries never exceed the saved budget and the share of requests together", async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(0, 0.1, 0.2, 0.5, 1), fc.array(fc.boolean(), { maxLength: 500 }), (share, failures) => {
       const budget = new RetryBudget(share);
       let retries = 0;

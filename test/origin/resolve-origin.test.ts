@@ -1,6 +1,6 @@
 // Requests go only to configured origins, whatever the path or a client's Host contains.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { LIMITS } from "../../config/limits.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
@@ -84,10 +84,10 @@ test("the origin sees the fixed host, and its own name is resolved", () => {
   expect(resolveOrigin(origin, "/a", "binding")).toEqual({ kind: "target", url: "https://www.example/a" });
 });
 
-test("only configured hosts are resolved, whatever a client sends as path and Host", () => {
+test("only configured hosts are resolved, whatever a client sends as path and Host", async () => {
   const hosts = ["own", "client", "fixed"] as const;
   const text = fc.oneof(fc.string(), fc.webPath(), fc.webUrl(), fc.string({ unit: "binary" }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...hosts), text, text, (kind, path, clientHost) => {
       const host = { own: undefined, client: "client", fixed: "www.example" }[kind];
       const target = resolveOrigin(originOf("http://shop.example", host), path, "global-fetch", clientHost);

@@ -1,4 +1,5 @@
-// Rules for a file's text: no clock or randomness in pure code, and no URL taken for a path. They ignore comments.
+// Rules for a file's text: no clock or randomness in pure code, no URL taken for a path, and no property that
+// nobody awaits. They ignore comments.
 
 import { type Rule, runtimeOf, withoutComments } from "./source-tree.ts";
 
@@ -28,3 +29,9 @@ export const filePaths: Rule = (files) =>
   files
     .filter(({ text }) => /import\.meta\.url\)\.pathname/.test(withoutComments(text)))
     .map(({ path }) => `${path} takes a URL's path for a file's: use fileURLToPath`);
+
+/** `fc.assert` returns a promise. A test that drops it ends before its property has been tried. */
+export const awaitedProperties: Rule = (files) =>
+  files
+    .filter(({ text }) => /^\s*fc\.assert\(/m.test(withoutComments(text).replaceAll(/=>\s+/g, "=> ")))
+    .map(({ path }) => `${path} does not await fc.assert`);

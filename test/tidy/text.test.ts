@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { readTree, withoutComments } from "./source-tree.ts";
-import { filePaths, noHiddenInputs } from "./text-rules.ts";
+import { awaitedProperties, filePaths, noHiddenInputs } from "./text-rules.ts";
 
 /** Without the configuration in force: it belongs to the team that runs this CDN, and need not be pure. */
 const tree = readTree(".ts", ".tsx", ".mjs").filter(({ path }) => path !== "config/meridian.config.ts");
@@ -35,6 +35,11 @@ describe("pure files", () => {
 test("files are found in a folder whose name has a space", () => {
   expect(filePaths(tree)).toEqual([]);
   expect(filePaths(file("a.node.ts", `new URL("b", import.meta.${"url"}).pathname`))).toHaveLength(1);
+});
+
+test("every property is awaited", () => {
+  expect(awaitedProperties(tree)).toEqual([]);
+  expect(awaitedProperties(file("test/a.test.ts", "() => {\n  fc.assert(property);\n}"))).toHaveLength(1);
 });
 
 test("comments are removed, and addresses in strings are not", () => {

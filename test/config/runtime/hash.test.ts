@@ -1,6 +1,6 @@
 // The hash distributes names evenly, even similar ones, and depends on every part of the text.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { hash32, mix32, shortHash } from "../../../config/runtime/hash.ts";
 
@@ -44,8 +44,8 @@ describe("hash32", () => {
     expect(changed / pairs).toBeLessThan(16.2);
   });
 
-  test("is a 32-bit integer determined by text and seed", () => {
-    fc.assert(
+  test("is a 32-bit integer determined by text and seed", async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: "binary" }), fc.integer(), (text, seed) => {
         const hash = hash32(text, seed);
         expect(hash).toBe(hash32(`${text}`, seed));
@@ -74,8 +74,8 @@ test("mix32 never maps two integers to the same one", () => {
   expect(seen.size).toBe(200_000);
 });
 
-test("a short hash has 13 characters fit for a header or a name", () => {
-  fc.assert(
+test("a short hash has 13 characters fit for a header or a name", async () => {
+  await fc.assert(
     fc.property(fc.string(), (text) => {
       expect(shortHash(text)).toMatch(/^[0-9a-z]{13}$/);
     }),

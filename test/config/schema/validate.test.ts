@@ -1,7 +1,7 @@
 // Validation of the configuration: for each rule an invalid case with the field named in the error, and a similar valid
 // case.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import example from "../../../config/example.config.ts";
 import { validate } from "../../../config/schema/validate.ts";
@@ -353,8 +353,8 @@ describe("a route that can never match", () => {
   });
 });
 
-test("no input makes it throw", () => {
-  fc.assert(
+test("no input makes it throw", async () => {
+  await fc.assert(
     fc.property(fc.anything(), fc.anything(), fc.anything(), (origins, regions, routes) => {
       expect(["valid", "invalid"]).toContain(validate({ origins, regions, routes }).kind);
       expect(["valid", "invalid"]).toContain(validate(routes).kind);

@@ -3,7 +3,7 @@
 
 import { createPublicKey, verify } from "node:crypto";
 import { readFileSync } from "node:fs";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { EXAMPLES } from "../../../control-plane/api/examples.ts";
 import { canonicalJson } from "../../../control-plane/api/purges/canonical-json.ts";
@@ -22,7 +22,7 @@ describe("canonical JSON", () => {
     expect(canonicalJson(value)).toBe(text);
   });
 
-  test("does not depend on member order, is distinct for distinct values, and can be parsed", () => {
+  test("does not depend on member order, is distinct for distinct values, and can be parsed", async () => {
     const shuffled = (value: unknown): unknown => {
       if (Array.isArray(value)) return value.map(shuffled);
       if (typeof value !== "object" || value === null) return value;
@@ -33,7 +33,7 @@ describe("canonical JSON", () => {
       );
     };
     const json = fc.jsonValue().map((value) => JSON.parse(JSON.stringify(value)) as unknown);
-    fc.assert(
+    await fc.assert(
       fc.property(json, (value) => {
         expect(canonicalJson(shuffled(value))).toBe(canonicalJson(value));
         expect(JSON.parse(canonicalJson(value))).toEqual(value);

@@ -1,6 +1,6 @@
 // What a Next.js site's revalidations purge, and the tags of its pages. The calls are those that Next.js 16.5 makes.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { readPurgeValue } from "../../../control-plane/api/purges/purge-body.ts";
 import { purgeForNext, purgeOfPage, purgeOfTags, withTags } from "../../../control-plane/client/next.ts";
@@ -43,13 +43,13 @@ test.each<[string, Parameters<typeof purgeForNext>, ReturnType<typeof purgeForNe
 const headerFor = (tags: readonly string[]): string[] =>
   String(withTags({ "x-next-cache-tags": tags.join() })["edge-cache-tag"]).split(",");
 
-test("no tag or path makes the control API refuse the other tags of its purge", () => {
+test("no tag or path makes the control API refuse the other tags of its purge", async () => {
   const text = fc.oneof(
     fc.string(),
     fc.string({ unit: "binary" }),
     fc.constantFrom("New York", "\ud800", "é".repeat(256)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom("", "_N_T_", "_N_T_/"), text, (start, rest) => {
       for (const purge of [purgeForNext, purgeOfTags]) {
         expect(readPurgeValue(purge(SITE, ["posts", start + rest]), {})).toMatchObject({ kind: "purge" });

@@ -1,6 +1,6 @@
 // Numbers for people, at the edges where units change and where rounding would lie.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { formatPlural } from "../../../config/runtime/text/wording.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
@@ -61,8 +61,8 @@ describe("numbers", () => {
     }
   });
 
-  it("never take more than eight characters up to a petabyte", () => {
-    fc.assert(
+  it("never take more than eight characters up to a petabyte", async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 2 ** 50, noNaN: true }), (value) => {
         expect(formatRate(value).length).toBeLessThanOrEqual(5);
         expect(formatBytes(value).length).toBeLessThanOrEqual(8);

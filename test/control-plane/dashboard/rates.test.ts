@@ -1,6 +1,6 @@
 // Rates from cumulative counters, despite restarts, silent regions and clocks.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { DASHBOARD_LIMITS } from "../../../control-plane/dashboard/limits.ts";
 import { instantOf, type Sample } from "../../../control-plane/dashboard/model.ts";
@@ -20,7 +20,7 @@ describe("increments", () => {
     expect(increments(countersOf(10, 50), countersOf(12, 1))).toEqual(countersOf(12, 1));
   });
 
-  it("are never negative, whatever the counters do", () => {
+  it("are never negative, whatever the counters do", async () => {
     const counter = fc.nat({ max: 1_000_000 });
     const any = fc.record({
       requests: counter,
@@ -29,7 +29,7 @@ describe("increments", () => {
       originCacheHits: counter,
       originFailovers: counter,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(any, any, (before, next) => {
         for (const value of Object.values(increments(before, next))) expect(value).toBeGreaterThanOrEqual(0);
       }),

@@ -1,6 +1,6 @@
 // The map's geometry: great circles, the map's sides, colours at their bounds, and that names are escaped.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { greatCircle } from "../../../config/runtime/geo/distance.ts";
 import { along, drawMap, speedOf } from "../../../control-plane/latency/map.ts";
@@ -10,8 +10,8 @@ const place = fc.record({
   longitude: fc.double({ min: -180, max: 180, noNaN: true }),
 });
 
-it("a point along a great circle divides its length", () => {
-  fc.assert(
+it("a point along a great circle divides its length", async () => {
+  await fc.assert(
     fc.property(place, place, fc.double({ min: 0, max: 1, noNaN: true }), (a, b, share) => {
       const length = greatCircle(a, b);
       // Between opposite points, every path is a great circle, so there is nothing to check.

@@ -1,6 +1,6 @@
 // Reading `Cache-Status` (RFC 9211) and `Server-Timing` from deployments, other caches and arbitrary input.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { cacheOutcome, observe, serverTimings } from "../../../control-plane/latency/observation.ts";
 
@@ -35,8 +35,8 @@ describe("Cache-Status", () => {
     expect(cacheOutcome(value)).toEqual(outcome);
   });
 
-  it("never throws, whatever the input", () => {
-    fc.assert(fc.property(fc.string(), (text) => cacheOutcome(text).kind !== undefined));
+  it("never throws, whatever the input", async () => {
+    await fc.assert(fc.property(fc.string(), (text) => cacheOutcome(text).kind !== undefined));
   });
 });
 
@@ -51,8 +51,8 @@ describe("Server-Timing", () => {
     expect({ ...serverTimings(value) }).toEqual(timings);
   });
 
-  it("never throws, and yields only finite numbers", () => {
-    fc.assert(
+  it("never throws, and yields only finite numbers", async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => Object.values(serverTimings(text)).every((value) => Number.isFinite(value))),
     );
   });

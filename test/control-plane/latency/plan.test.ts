@@ -1,6 +1,6 @@
 // The order of probes: complete, interleaved, numbered, and not the same in every round.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { type ProbeKind, planProbes } from "../../../control-plane/latency/plan.ts";
 
@@ -9,7 +9,9 @@ const options = fc.record({
   places: fc.integer({ min: 1, max: 6 }),
   kinds: fc.subarray(KINDS, { minLength: 1 }),
   samples: fc.integer({ min: 1, max: 8 }),
-  numbers: fc.infiniteStream(fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true })),
+  numbers: fc.iterator(fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }), {
+    minLength: Number.POSITIVE_INFINITY,
+  }),
 });
 const planOf = ({
   numbers,
@@ -21,8 +23,8 @@ const planOf = ({
   numbers: Iterator<number>;
 }) => planProbes({ ...rest, random: () => numbers.next().value as number });
 
-it("makes each pair of place and kind once in every round, and one round more than is counted", () => {
-  fc.assert(
+it("makes each pair of place and kind once in every round, and one round more than is counted", async () => {
+  await fc.assert(
     fc.property(options, (given) => {
       const plan = planOf(given);
       const size = given.places * given.kinds.length;
@@ -36,8 +38,8 @@ it("makes each pair of place and kind once in every round, and one round more th
   );
 });
 
-it("is interleaved: at no moment is any pair more than one probe ahead of another", () => {
-  fc.assert(
+it("is interleaved: at no moment is any pair more than one probe ahead of another", async () => {
+  await fc.assert(
     fc.property(options, (given) => {
       const counts = new Map<string, number>();
       for (let place = 0; place < given.places; place++)
@@ -50,8 +52,8 @@ it("is interleaved: at no moment is any pair more than one probe ahead of anothe
   );
 });
 
-it("numbers probes from 0 without gaps, so that each cold URL is unique", () => {
-  fc.assert(
+it("numbers probes from 0 without gaps, so that each cold URL is unique", async () => {
+  await fc.assert(
     fc.property(options, (given) => {
       expect(planOf(given).map(({ sequence }) => sequence)).toEqual(planOf(given).map((_, index) => index));
     }),

@@ -1,6 +1,6 @@
 // A purge takes all that it is given, and nothing wider, in whatever form a known set of items is written.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { scopesOfArguments } from "../../../control-plane/cli/purge-scopes.ts";
 import { readList } from "../../../control-plane/lists/read-list.ts";
@@ -16,7 +16,7 @@ const valuesOf = (scopes: readonly Listed[]): string[] => scopes.map(({ value })
 const surelyMeant = (scopes: readonly Listed[]): Set<string> =>
   new Set(valuesOf(scopes.filter(({ kind, isAlternative, isAside }) => kind === "url" && !isAlternative && !isAside)));
 
-test.each(Object.entries(FORMS))("all items are taken, and no wider scope, from %s", (name, write) => {
+test.each(Object.entries(FORMS))("all items are taken, and no wider scope, from %s", async (name, write) => {
   const property = fc.property(rows, (all) => {
     const { text, urls, tags } = write(all);
     const list = readList(text);
@@ -32,10 +32,10 @@ test.each(Object.entries(FORMS))("all items are taken, and no wider scope, from 
     if (/under "\w|JSON|body|records/.test(name))
       expect(surelyMeant(list.scopes), text).toEqual(new Set(urls.map(normal)));
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-test("each argument is one URL", () => {
+test("each argument is one URL", async () => {
   const property = fc.property(rows, (all) => {
     const urls = all.map(({ url }) => url);
     const read = scopesOfArguments(urls, "url", (text) => text);
@@ -43,12 +43,12 @@ test("each argument is one URL", () => {
     expect(surelyMeant(read.scopes)).toEqual(new Set(urls.map(normal)));
     expect(read.scopes.filter(({ kind }) => kind !== "url")).toEqual([]);
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });
 
-test("a sitemap is refused with its line, and with the option that reads it", () => {
+test("a sitemap is refused with its line, and with the option that reads it", async () => {
   const property = fc.property(rows, (all) => {
     expect(readList(sitemap(all).text)).toMatchObject({ detail: expect.stringMatching(/^line 1 .*--sitemap/) });
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
 });

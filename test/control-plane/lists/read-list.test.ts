@@ -1,6 +1,6 @@
 // Lists as people and their programs write them. A list gives all scopes that its author meant, or is refused with a line.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { purgeSpelling } from "../../../config/runtime/url/purge-spelling.ts";
 import { decodeText } from "../../../control-plane/input/decode-text.web.ts";
@@ -414,7 +414,7 @@ describe("a list in any form", () => {
     (text: string) => Buffer.from(text, /[\u0100-\uffff]/.test(text) ? "utf8" : "latin1"),
   );
 
-  test.each(Object.entries(FORMS))("has all its scopes, or is refused: %s", (_name, write) => {
+  test.each(Object.entries(FORMS))("has all its scopes, or is refused: %s", async (_name, write) => {
     let readWhole = 0;
     const lineEnd = fc.constantFrom("\n", "\r\n", "\r");
     const property = fc.property(fc.array(path, { minLength: 1, maxLength: 4 }), lineEnd, saved, (paths, end, save) => {
@@ -427,7 +427,7 @@ describe("a list in any form", () => {
         expect.arrayContaining(meant.map(purgeSpelling)),
       );
     });
-    fc.assert(property, { seed: 28, numRuns: 200 });
+    await fc.assert(property, { seed: 28, numRuns: 200 });
     // Refusing everything would be no reading at all.
     expect(readWhole).toBeGreaterThan(150);
   });

@@ -1,6 +1,6 @@
 // A line that is one URL always yields that URL, for purges and for prefetches.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type ReadList, readList, readUrls } from "../../../control-plane/lists/read-list.ts";
 import { parseUrlScope } from "../../../control-plane/purge/scope.ts";
@@ -12,7 +12,7 @@ function outcomeOf(list: ReadList): { readonly values: string[]; readonly warned
   return { values: list.scopes.map(({ value }) => value), warned: list.warnings.map(({ detail }) => detail).join() };
 }
 
-test("every line that is one URL is purged and prefetched, whatever it seems to contain", () => {
+test("every line that is one URL is purged and prefetched, whatever it seems to contain", async () => {
   const words = `a Tea 12 tag: host: prefix: url: prefix www.b.test h.test/ ${H}/ &amp; %20 é Ã© [a](/b) ,/ ,tag:x`;
   const piece = fc.oneof(fc.constantFrom(...words.split(" ")), fc.constantFrom(...",,,;;|//?=&:.!'()[]{}$+@-"));
   const path = fc.array(piece, { maxLength: 7 }).map((pieces) => `/p${pieces.join("")}`);
@@ -24,7 +24,7 @@ test("every line that is one URL is purged and prefetched, whatever it seems to 
       expect(outcomeOf(read(text, { site: H })).values).toEqual(expect.arrayContaining(meant));
     }
   });
-  fc.assert(property, { numRuns: 1_000, seed: 1 });
+  await fc.assert(property, { numRuns: 1_000, seed: 1 });
 }, 60_000);
 
 test("of a list that cannot be a table, only the lines are requested", () => {

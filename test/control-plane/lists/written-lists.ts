@@ -1,6 +1,6 @@
 // Writes a known set of items in the forms that people and their programs use, among titles, times and other columns.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const SITE = "https://h.test";
 

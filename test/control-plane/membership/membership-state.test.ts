@@ -1,7 +1,7 @@
 // The membership state after events are dropped from a log, compared with the whole history, for any cuts and merges.
 // The histories are wilder than real ones: clocks go back, and joins replace what their hubs cannot know yet.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis, seconds } from "../../../config/runtime/units.ts";
@@ -102,8 +102,8 @@ function said(membership: MembershipState) {
 }
 
 describe("the membership state", () => {
-  test("is unchanged when events are dropped, in one cut or in several, and stays so with later events", () => {
-    fc.assert(
+  test("is unchanged when events are dropped, in one cut or in several, and stays so with later events", async () => {
+    await fc.assert(
       fc.property(histories, vectors, vectors, vectors, (history, first, second, all) => {
         const events = eventsOf(history);
         const vector = vectorOf(all);
@@ -119,8 +119,8 @@ describe("the membership state", () => {
     );
   });
 
-  test("merges to that of both hubs' events, whatever each has dropped", () => {
-    fc.assert(
+  test("merges to that of both hubs' events, whatever each has dropped", async () => {
+    await fc.assert(
       fc.property(histories, vectors, vectors, vectors, vectors, (history, mine, cut, theirs, reachOf) => {
         const events = eventsOf(history);
         const known = vectorOf(mine);
@@ -169,8 +169,8 @@ const events = fc.uniqueArray(
 const state = (known: readonly DrainEvent[]): Decisions<DrainEvent> => known.reduce(withDecision<DrainEvent>, NOTHING);
 
 describe("drained regions", () => {
-  test("follow from the events, in any order and despite repetition", () => {
-    fc.assert(
+  test("follow from the events, in any order and despite repetition", async () => {
+    await fc.assert(
       fc.property(
         events.chain((known) => fc.tuple(fc.constant(known), fc.shuffledSubarray(known, { minLength: known.length }))),
         ([known, order]) => {

@@ -1,6 +1,6 @@
 // The current hubs, for any order of their join events and any clocks.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
@@ -43,7 +43,7 @@ describe("members", () => {
     ]);
   });
 
-  test("every order and repetition of the same events gives the same members", () => {
+  test("every order and repetition of the same events gives the same members", async () => {
     const joins = [
       joined("weur", "aaaa", 5),
       joined("weur", "bbbb", 5),
@@ -53,7 +53,7 @@ describe("members", () => {
       joined("oc", "eeee", 9),
     ];
     const expected = [...members(joins)].sort();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray(joins, { minLength: joins.length }), fc.subarray(joins), (order, again) => {
         expect([...members([...order, ...again])].sort()).toEqual(expected);
       }),

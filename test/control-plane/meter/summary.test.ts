@@ -1,6 +1,6 @@
 // The figures shown to users: ratios, percentiles and series.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { bucketOf, type Distribution } from "../../../config/runtime/metrics/counters.ts";
 import { endingsOf } from "../../../config/runtime/metrics/endings.ts";
@@ -29,8 +29,8 @@ describe("a quantile", () => {
     expect(quantileOf(of([500]), 0.5)).toBe(60_000);
   });
 
-  test("is never off by more than the bucket that the exact value lies in", () => {
-    fc.assert(
+  test("is never off by more than the bucket that the exact value lies in", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.double({ min: 0.0001, max: 59, noNaN: true }), { minLength: 1, maxLength: 200 }),
         fc.constantFrom(0.5, 0.9, 0.99),

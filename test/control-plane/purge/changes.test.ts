@@ -1,6 +1,6 @@
 // The list of a region's changes by unsafe methods, compared with their whole history.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import {
   type Changed,
@@ -26,8 +26,8 @@ function listsOf(history: readonly Changed[], listed: number): RegionChanges[] {
 const concerns = (history: readonly Changed[], response: readonly number[]): boolean =>
   history.some((changed) => changed === "everything" || changed.some((scope) => response.includes(scope)));
 
-test("a response that has changed since its stamp is never passed, however short the list", () => {
-  fc.assert(
+test("a response that has changed since its stamp is never passed, however short the list", async () => {
+  await fc.assert(
     fc.property(fc.array(anyChange), fc.integer({ min: 1, max: 8 }), scopes, (history, listed, response) => {
       const lists = listsOf(history, listed);
       for (const [to, list] of lists.entries()) {
@@ -41,8 +41,8 @@ test("a response that has changed since its stamp is never passed, however short
   );
 });
 
-test("a list with room for all changes passes every other response, also one with a later stamp", () => {
-  fc.assert(
+test("a list with room for all changes passes every other response, also one with a later stamp", async () => {
+  await fc.assert(
     fc.property(fc.array(anyChange), scopes, (history, response) => {
       const lists = listsOf(history, 1_000);
       for (const [to, list] of lists.entries()) {
@@ -54,8 +54,8 @@ test("a list with room for all changes passes every other response, also one wit
   );
 });
 
-test("a list includes another unless a change lies between them", () => {
-  fc.assert(
+test("a list includes another unless a change lies between them", async () => {
+  await fc.assert(
     fc.property(fc.array(anyChange), (history) => {
       const lists = listsOf(history, 2);
       for (const [to, list] of lists.entries()) {

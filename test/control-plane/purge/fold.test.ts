@@ -1,6 +1,6 @@
 // Too many scopes: a flood of purges of one site affects the caching of that site, and of no other.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis, seconds } from "../../../config/runtime/units.ts";
 import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
@@ -141,13 +141,13 @@ test("a URL that is purged repeatedly with settle times takes one window", () =>
   expect(windows.settles(BANK, now, NO_VERSION)).toBeUndefined();
 });
 
-test("every response that a scope purges has its covering hosts", () => {
+test("every response that a scope purges has its covering hosts", async () => {
   const label = fc.constantFrom("a", "b", "www", "co");
   const host = fc.oneof(
     fc.array(label, { minLength: 1, maxLength: 40 }).map((labels) => [...labels, "example"].join(".")),
     fc.constantFrom("127.0.0.1", "[::1]", "localhost"),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(host, fc.constantFrom("", ":8080"), (name, port) => {
       const target = purgeTarget(`https://${name}${port}/a/b?c`, []);
       for (const scope of [

@@ -1,6 +1,6 @@
 // The hashes of folded scopes acquit unrelated responses, and never one that a purge has named.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { shortHash } from "../../../config/runtime/hash.ts";
 import { remembered } from "../../../config/runtime/memoized.ts";
@@ -172,7 +172,7 @@ test("the hashes of a URL name all responses that it matches, under any key rule
   expect(missed).toEqual([]);
 });
 
-test("no verdict is milder than that of a set that never folds, despite gaps, restarts, expiry and other key rules", () => {
+test("no verdict is milder than that of a set that never folds, despite gaps, restarts, expiry and other key rules", async () => {
   const severity = (verdict: Verdict): number => ["alive", "soft", "hard"].indexOf(verdict);
   const run = (seed: number): void => {
     const chance = new Chance(seed);
@@ -222,5 +222,5 @@ test("no verdict is milder than that of a set that never folds, despite gaps, re
       }
     }
   };
-  fc.assert(fc.property(fc.nat(), run), { seed: 1, numRuns: 50 });
+  await fc.assert(fc.property(fc.nat(), run), { seed: 1, numRuns: 50 });
 });

@@ -2,7 +2,7 @@
 // prefix and host of the entry, however many scopes are known, and none if nothing was purged since the last check.
 // Changes are found without scanning unchanged scopes.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { bytes, epochMillis, MiB } from "../../../config/runtime/units.ts";
 import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
@@ -145,7 +145,7 @@ describe("changes", () => {
     expect(workOf(() => set.deltaSince(set.vector))).toEqual({ gets: 0, walks: 0 });
   });
 
-  test("are exactly the records with a dot beyond the known vector, in any order of arrival", () => {
+  test("are exactly the records with a dot beyond the known vector, in any order of arrival", async () => {
     const scope = fc.integer({ min: 0, max: 12 }).map((number): Scope => ({ kind: "tag", tag: `t${number}` }));
     const step = fc.record({
       hub: fc.constantFrom(...HUBS),
@@ -154,7 +154,7 @@ describe("changes", () => {
     });
     const vector = fc.dictionary(fc.constantFrom(...HUBS), fc.integer({ min: 0, max: 60 }));
     const limits = fc.constantFrom(ROOMY, { records: 6, bytes: 1024 * MiB });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), vector, limits, fc.boolean(), (steps, since, size, backwards) => {
         const first = new PurgeSet(undefined, size);
         const counters = new Map<string, number>();

@@ -1,7 +1,7 @@
 // The purge set against the plain rule (an entry is invalid if its `seen` does not cover a matching purge), and its
 // merge against the laws that make loss, repetition and order of messages harmless.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { ControlEvent, PurgeEvent, Scope, Severity } from "../../../control-plane/purge/event.ts";
@@ -234,8 +234,8 @@ function merged(into: PurgeSet, from: PurgeSet): PurgeSet {
 }
 
 describe("merging", () => {
-  test("commutes, associates and is idempotent", () => {
-    fc.assert(
+  test("commutes, associates and is idempotent", async () => {
+    await fc.assert(
       fc.property(historyArbitrary, cutsArbitrary, cutsArbitrary, cutsArbitrary, (history, one, two, three) => {
         const events = eventsOf(history);
         const [a, b, c] = [knowing(events, one), knowing(events, two), knowing(events, three)];
@@ -247,8 +247,8 @@ describe("merging", () => {
     );
   });
 
-  test("the changes since a vector are equivalent to the whole set, and to the events", () => {
-    fc.assert(
+  test("the changes since a vector are equivalent to the whole set, and to the events", async () => {
+    await fc.assert(
       fc.property(historyArbitrary, cutsArbitrary, cutsArbitrary, (history, one, two) => {
         const events = eventsOf(history);
         const [a, b] = [knowing(events, one), knowing(events, two)];
@@ -278,8 +278,8 @@ describe("merging", () => {
     expect(restarted.verdict(purgeTarget("https://h/", ["u"]), EMPTY_VECTOR)).toBe("hard");
   });
 
-  test("an entry is invalid exactly if its seen does not cover a matching purge", () => {
-    fc.assert(
+  test("an entry is invalid exactly if its seen does not cover a matching purge", async () => {
+    await fc.assert(
       fc.property(historyArbitrary, fc.nat(5), fc.nat(5), (history, a, b) => {
         const events = eventsOf(history);
         const set = knowing(events, [9, 9, 9]);
@@ -307,8 +307,8 @@ describe("merging", () => {
 describe("a set that grows too large", () => {
   const RANK = { alive: 0, soft: 1, hard: 2 };
 
-  test("purges at least what was requested, whatever its limits", () => {
-    fc.assert(
+  test("purges at least what was requested, whatever its limits", async () => {
+    await fc.assert(
       fc.property(
         historyArbitrary,
         fc.integer({ min: 1, max: 4 }),

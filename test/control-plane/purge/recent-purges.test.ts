@@ -1,7 +1,7 @@
 // The list of recent purges may match more than was purged, never less: whatever its length, and however its
 // purge set got the purges.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
@@ -84,9 +84,9 @@ function verdictsOf(recent: RecentPurges, exact: PurgeSet, lagging: readonly (re
   );
 }
 
-test("the list never passes a response that a purge in its vector matches", () => {
+test("the list never passes a response that a purge in its vector matches", async () => {
   const sizes = [fc.constantFrom(2, 4, 1_000), fc.constantFrom(1, 2, 5, 512)] as const;
-  fc.assert(
+  await fc.assert(
     fc.property(histories([...NAMED, { kind: "everything" }]), ...sizes, lags, (history, records, listed, lagging) => {
       for (const [recent, exact] of listsOf(history, records, listed)) {
         expect(verdictsOf(recent, exact, lagging).filter(({ isPurged, isMatched }) => isPurged && !isMatched)).toEqual(
@@ -98,8 +98,8 @@ test("the list never passes a response that a purge in its vector matches", () =
   );
 });
 
-test("a list with room for all scopes matches nothing else", () => {
-  fc.assert(
+test("a list with room for all scopes matches nothing else", async () => {
+  await fc.assert(
     fc.property(histories(NAMED), lags, (history, lagging) => {
       const gapless = history.filter(({ fate }) => fate !== "pushed");
       for (const [recent, exact] of listsOf(gapless, 1_000, 512)) {
@@ -112,8 +112,8 @@ test("a list with room for all scopes matches nothing else", () => {
   );
 });
 
-test("the list has no more scopes than it may", () => {
-  fc.assert(
+test("the list has no more scopes than it may", async () => {
+  await fc.assert(
     fc.property(histories(NAMED), fc.integer({ min: 1, max: 5 }), (history, listed) => {
       for (const [{ dots }] of listsOf(history, 1_000, listed)) {
         const hashes = Object.values(dots).flatMap((pairs) => pairs.filter((_, index) => index % 2 === 0));

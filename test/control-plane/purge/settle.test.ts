@@ -1,7 +1,7 @@
 // Settle times: how they are joined, when a node's windows open and close, and which refills are new enough. The joins
 // are checked against their laws, and against a slow rule that evaluates every purge separately.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type EpochMillis, epochMillis, seconds } from "../../../config/runtime/units.ts";
 import type { MinVersion, PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
@@ -89,8 +89,8 @@ describe("joining settle times", () => {
   const sorted = (settles: Settles | undefined) =>
     Object.entries(settles ?? {}).sort(([one], [two]) => (one < two ? -1 : 1));
 
-  test("commutes, associates and is idempotent", () => {
-    fc.assert(
+  test("commutes, associates and is idempotent", async () => {
+    await fc.assert(
       fc.property(history, choice, choice, choice, (all, one, two, three) => {
         const [a, b, c] = [parts(all, one), parts(all, two), parts(all, three)];
         expect(sorted(joinSettles(a, b))).toEqual(sorted(joinSettles(b, a)));
@@ -113,8 +113,8 @@ describe("joining settle times", () => {
     expect(forward?.[HUB]).toHaveLength(PURGE_LIMITS.settlesPerScope);
   });
 
-  test("a node that gets all purges at once stores no refill earlier than with separate purges", () => {
-    fc.assert(
+  test("a node that gets all purges at once stores no refill earlier than with separate purges", async () => {
+    await fc.assert(
       fc.property(
         fc.array(wish, { minLength: 1, maxLength: 8 }),
         fc.nat(40),

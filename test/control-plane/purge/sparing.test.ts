@@ -1,7 +1,7 @@
 // Purges that spare immutable files, in a purge set: with other purges in any order, through other nodes, through nodes
 // of earlier releases, and when the set is folded.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
@@ -77,12 +77,12 @@ const statesOf = (events: readonly PurgeEvent[]): PurgeDelta[] =>
     ),
   );
 
-test("a file is checked against the purges that do not spare it, however they arrive and are merged", () => {
+test("a file is checked against the purges that do not spare it, however they arrive and are merged", async () => {
   const cases = anyEvents.chain((events) => {
     const twice = [...statesOf(events), ...statesOf(events)];
     return fc.tuple(fc.constant(events), fc.shuffledSubarray(twice, { minLength: twice.length }), anySeen);
   });
-  fc.assert(
+  await fc.assert(
     fc.property(cases, ([events, messages, seen]) => {
       const merged = new PurgeSet();
       for (const delta of messages) merged.merge(delta);
@@ -95,8 +95,8 @@ test("a file is checked against the purges that do not spare it, however they ar
   );
 });
 
-test("a node of an earlier release purges files too, and so does a node that hears from it", () => {
-  fc.assert(
+test("a node of an earlier release purges files too, and so does a node that hears from it", async () => {
+  await fc.assert(
     fc.property(anyEvents, anySeen, (events, seen) => {
       const delta = throughEarlierRelease(setOf(events).deltaSince({}));
       for (const set of [new PurgeSet(), setOf(events)]) {

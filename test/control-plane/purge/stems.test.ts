@@ -1,6 +1,6 @@
 // Too many tags of one kind invalidate that kind, and leave other responses cached.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { Severity } from "../../../control-plane/purge/event.ts";
@@ -44,9 +44,9 @@ test.each([
   expect(set.verdict(tagged(unpurged), {})).toBe("alive");
 });
 
-test("no purge is lost, whatever the tags and the room, also when stems are folded in turn", () => {
+test("no purge is lost, whatever the tags and the room, also when stems are folded in turn", async () => {
   const tag = fc.string({ unit: fc.constantFrom(..."aB1-:"), minLength: 1, maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(tag, { minLength: 30 }), fc.integer({ min: 1, max: 8 }), (tags, records) => {
       const set = purged(tags, records);
       expect(set.records.length).toBeLessThanOrEqual(records);

@@ -1,14 +1,14 @@
 // Vectors join as least upper bounds; dots survive formatting and parsing.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { coversAll, EMPTY_VECTOR, formatDot, join, parseDot } from "../../../control-plane/purge/vector.ts";
 
 const vectors = fc.dictionary(fc.constantFrom("weur.aaaa", "enam.bbbb", "oc.cccc"), fc.integer({ min: 1, max: 5 }));
 
 describe("vectors", () => {
-  test("the join is the least vector that covers both, in any order and grouping", () => {
-    fc.assert(
+  test("the join is the least vector that covers both, in any order and grouping", async () => {
+    await fc.assert(
       fc.property(vectors, vectors, vectors, (a, b, c) => {
         expect(coversAll(join(a, b), a) && coversAll(join(a, b), b)).toBe(true);
         expect(join(a, b)).toEqual(join(b, a));
@@ -25,8 +25,8 @@ describe("vectors", () => {
     expect(join(EMPTY_VECTOR, known)).toBe(known);
   });
 
-  test("a formatted dot is parsed back", () => {
-    fc.assert(
+  test("a formatted dot is parsed back", async () => {
+    await fc.assert(
       fc.property(fc.stringMatching(/^[a-z0-9]{4,16}$/), fc.integer({ min: 1, max: 1e14 }), (incarnation, counter) => {
         const dot = { hub: `weur.${incarnation}`, counter };
         expect(parseDot(formatDot(dot))).toEqual(dot);

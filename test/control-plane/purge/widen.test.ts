@@ -1,6 +1,6 @@
 // A list of changed scopes stays within its limit, covers all of them, and spares what it can.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import type { Scope } from "../../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
@@ -24,12 +24,12 @@ test.each<[string, Scope[], Scope[]]>([
   expect(widened(scopes, LIMIT)).toEqual(expected);
 });
 
-test("a list that grows scope by scope stays within the limit, and its purge invalidates every changed response", () => {
+test("a list that grows scope by scope stays within the limit, and its purge invalidates every changed response", async () => {
   const path = fc.array(fc.constantFrom("a", "ab", "b", "c", "x".repeat(90)), { maxLength: 5 });
   const urls = fc
     .tuple(fc.constantFrom("https://a.test", "http://a.test", "https://b.test:8443"), path, fc.constantFrom("", "?q=1"))
     .map(([site, segments, query]) => `${site}/${segments.join("/")}${query}`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(urls, { maxLength: 60, size: "max" }), (changed) => {
       let list: readonly Scope[] = [];
       for (const url of changed) list = widened([...list, { kind: "url", url }], LIMIT);

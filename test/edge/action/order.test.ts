@@ -1,7 +1,7 @@
 // The fixed order of a route's actions on a request and on a response, and the parts that each action does not change.
 
 import { createHmac } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { normalizeUrl, writtenTarget } from "../../../config/runtime/url/normal-url.ts";
@@ -313,14 +313,14 @@ describe("a signed link after a query builder", () => {
   const SEEDED = { seed: 1, numRuns: 300 };
 
   test("opens its folder", async () => {
-    const property = fc.asyncProperty(folders, ways, async (folder, way) => {
+    const property = fc.property(folders, ways, async (folder, way) => {
       expect((await send(way(`${folder}hd/0.ts`, forFolder(folder)))).outcome).toBe("on");
     });
     await fc.assert(property, SEEDED);
   });
 
   test("opens no other folder, however similar, and whichever folder it names", async () => {
-    const property = fc.asyncProperty(folders, ways, async (folder, way) => {
+    const property = fc.property(folders, ways, async (folder, way) => {
       const others = [
         "/paid/",
         `${folder.slice(0, -1)}a/`,

@@ -1,7 +1,7 @@
 // The targets of redirects and rewrites: patterns, captured text, queries, hosts and schemes. A client never determines
 // the host.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { actionsSchema } from "../../../config/schema/action-schema.ts";
 import { routeSchema } from "../../../config/schema/schema.ts";
@@ -87,9 +87,9 @@ describe("paths", () => {
     expect(go(two, "https://h.example/a/c")).toBe("302 https://h.example/b");
   });
 
-  test("a path rule never redirects to another host, whatever the path", () => {
+  test("a path rule never redirects to another host, whatever the path", async () => {
     const open = paths({ from: "/go/*", to: "/*" });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.webPath(), (path) => {
         const location = redirectOf(rules(open), { url: `https://h.example/go/${path}`, method: "GET", secure: "yes" });
         expect(new URL(location?.location ?? "").host).toBe("h.example");
@@ -205,10 +205,10 @@ describe("rewrites", () => {
 });
 
 describe("a long list", () => {
-  test("gives the rule that trying each in turn would give", () => {
+  test("gives the rule that trying each in turn would give", async () => {
     const path = fc.stringMatching(/^\/[ab/]{0,3}$/);
     const from = fc.tuple(path, fc.constantFrom("", "*")).map((parts) => parts.join(""));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(from, { minLength: 1, maxLength: 30 }), path, (froms, requestedPath) => {
         const matches = (one: string): boolean =>
           one.endsWith("*") ? requestedPath.startsWith(one.slice(0, -1)) : requestedPath === one;

@@ -3,7 +3,7 @@
 
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   BODY_READER_BYTES,
@@ -194,7 +194,7 @@ describe("chunks of any size", () => {
 
   test("make no difference to what readers and the store get", () => {
     return fc.assert(
-      fc.asyncProperty(sizes, fc.array(fc.nat(60), { maxLength: 4 }), async (lengths, attachAfter) => {
+      fc.property(sizes, fc.array(fc.nat(60), { maxLength: 4 }), async (lengths, attachAfter) => {
         const buffer = new BodyBuffer("whole", hold);
         const whole: number[] = [];
         const readers: ByteSource[] = [buffer.read()];

@@ -1,7 +1,7 @@
 // Parts of a body: from memory, from a stream with chunks of any size, or from an incomplete body. The bytes are always
 // the same.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { canReadInOrder, once, partOf, partsOf, sourceOf } from "../../../edge/body/body-parts.ts";
 import type { Body, ByteSource } from "../../../edge/body/source.ts";
@@ -47,7 +47,7 @@ const range = fc.tuple(fc.nat(99), fc.nat(99)).map(([a, b]) => ({ first: Math.mi
 describe("one part", () => {
   test("has exactly its bytes, for any chunks", async () => {
     await fc.assert(
-      fc.asyncProperty(range, fc.integer({ min: 1, max: 101 }), async (wanted, size) => {
+      fc.property(range, fc.integer({ min: 1, max: 101 }), async (wanted, size) => {
         const expected = [...CONTENT.subarray(wanted.first, wanted.last + 1)];
         const flow = new Flow(size);
         expect(await bytesOf(sourceOf(partOf(flowing(flow), wanted)))).toEqual(expected);
@@ -79,7 +79,7 @@ describe("several parts", () => {
   test("have their ranges and keep their order, and the announced length is the length sent", async () => {
     const ranges = fc.array(range, { minLength: 2, maxLength: 5 });
     await fc.assert(
-      fc.asyncProperty(ranges, fc.boolean(), async (wanted, anywhere) => {
+      fc.property(ranges, fc.boolean(), async (wanted, anywhere) => {
         const parts: ByteRange[] = anywhere
           ? wanted
           : wanted.map((_, index) => ({ first: index * 20, last: index * 20 + 9 }));

@@ -1,7 +1,7 @@
 // RFC 9110 section 12.5.3: clients that accept the same encodings share a form, and that form never reverses a
 // preference.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import {
   ACCEPTED_FORMS,
@@ -56,8 +56,8 @@ describe("Accept-Encoding is reduced to six forms", () => {
   const member = fc.tuple(fc.constantFrom("br", "gzip", "zstd", "identity", "deflate", "*", "BR"), weight);
   const value = fc.array(member, { maxLength: 6 }).map((members) => members.map((parts) => parts.join("")).join(", "));
 
-  it("is always one of them, and reducing it again changes nothing", () => {
-    fc.assert(
+  it("is always one of them, and reducing it again changes nothing", async () => {
+    await fc.assert(
       fc.property(fc.oneof(value, fc.string()), (text) => {
         const form = acceptedForm(text);
         expect(ACCEPTED_FORMS).toContain(form);
@@ -66,11 +66,11 @@ describe("Accept-Encoding is reduced to six forms", () => {
     );
   });
 
-  it("never includes an encoding that the client refuses, or likes less than another of ours", () => {
+  it("never includes an encoding that the client refuses, or likes less than another of ours", async () => {
     const listed = fc.uniqueArray(fc.tuple(fc.constantFrom(...ENCODINGS), fc.integer({ min: 0, max: 10 })), {
       selector: ([encoding]) => encoding,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(listed, (weights) => {
         const encoding = chosenEncoding(acceptedForm(weights.map(([name, q]) => `${name};q=${q / 10}`).join(", ")));
         const max = Math.max(0, ...weights.map(([, q]) => q));

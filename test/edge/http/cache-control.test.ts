@@ -1,6 +1,6 @@
 // Cache-Control as servers really write it (RFC 9111 sections 1.2.2, 4.2.1, 5.2): tables for each rule, and properties.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import {
   type Directives,
@@ -92,8 +92,8 @@ describe("RFC 9111 section 4.2.1: of repeated directives the stricter counts", (
 describe("an arbitrary value", () => {
   const text = fc.string({ unit: "binary-ascii", maxLength: 200 });
 
-  it("never makes the parser throw, or a lifetime negative", () => {
-    fc.assert(
+  it("never makes the parser throw, or a lifetime negative", async () => {
+    await fc.assert(
       fc.property(text, (value) => {
         const directives = parseCacheControl(value);
         for (const lifetime of [directives.maxAge, directives.sMaxAge, directives.minFresh, directives.maxStale]) {
@@ -103,17 +103,17 @@ describe("an arbitrary value", () => {
     );
   });
 
-  it("cannot hide a no-store after it, with an unclosed quote or otherwise", () => {
+  it("cannot hide a no-store after it, with an unclosed quote or otherwise", async () => {
     const withoutClosedQuotes = text.filter((value) => value.split('"').length - 1 < 2);
-    fc.assert(
+    await fc.assert(
       fc.property(withoutClosedQuotes, (value) => {
         expect(parseCacheControl(`${value}, no-store`).noStore).toBe(true);
       }),
     );
   });
 
-  it("cannot hide a no-store before it", () => {
-    fc.assert(
+  it("cannot hide a no-store before it", async () => {
+    await fc.assert(
       fc.property(text, (value) => {
         expect(parseCacheControl(`no-store, ${value}`).noStore).toBe(true);
       }),

@@ -1,7 +1,7 @@
 // The headers that explain a response: Cache-Status (RFC 9211), problems with Proxy-Status (RFC 9457, RFC 9209),
 // Server-Timing.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseItem, parseList } from "structured-headers";
 import { describe, expect, it, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
@@ -34,7 +34,7 @@ describe("RFC 9211: Cache-Status", () => {
     expect(cacheStatusMember("meridian-shard", outcome)).toBe(`meridian-shard;${expected}`);
   });
 
-  it("is a Structured Field for any detail and key, and never has both hit and fwd", () => {
+  it("is a Structured Field for any detail and key, and never has both hit and fwd", async () => {
     const text = fc.string({ unit: "binary" });
     const outcome = fc.oneof(
       fc.record({ kind: fc.constant("hit" as const), ttl: fc.double().map(millis), key: text, detail: text }),
@@ -46,7 +46,7 @@ describe("RFC 9211: Cache-Status", () => {
       }),
       fc.record({ kind: fc.constant("failed" as const), detail: text }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(outcome, (value) => {
         fc.pre(!("ttl" in value) || Math.abs(value.ttl) < 1e15);
         const [, parameters] = parseItem(cacheStatusMember("meridian-edge", value));

@@ -1,6 +1,6 @@
 // RFC 9110 section 7.6 and RFC 8586: the headers that are forwarded, and those that Meridian adds.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { loopOf, via, withoutHopByHop, withoutInternal } from "../../../edge/http/forwardable.ts";
 import { headersOf } from "./exchange.ts";
@@ -40,12 +40,12 @@ describe("RFC 9110 section 7.6.1: hop-by-hop headers", () => {
     expect([...withoutHopByHop(headers)]).toEqual([...headers]);
   });
 
-  it("changes nothing the second time", () => {
+  it("changes nothing the second time", async () => {
     const line = fc.tuple(
       fc.constantFrom("connection", "te", "a", "b", "vary"),
       fc.constantFrom("a", "b, vary", "close"),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(line), (lines) => {
         const once = withoutHopByHop(headersOf(Object.fromEntries(lines)));
         expect([...withoutHopByHop(once)]).toEqual([...once]);

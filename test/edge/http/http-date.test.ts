@@ -1,6 +1,6 @@
 // RFC 9110 section 5.6.7: three forms of a date in any letter case, and no others.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { parseHttpDate } from "../../../edge/http/http-date.ts";
 
@@ -51,16 +51,16 @@ describe("RFC 9110 section 5.6.7", () => {
     expect(parseHttpDate(value)).toBeUndefined();
   });
 
-  it("parses every date that a server writes", () => {
-    fc.assert(
+  it("parses every date that a server writes", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 253_402_300_799 }), (second) => {
         expect(parseHttpDate(new Date(second * 1000).toUTCString())).toBe(second * 1000);
       }),
     );
   });
 
-  it("never throws, whatever the text", () => {
-    fc.assert(
+  it("never throws, whatever the text", async () => {
+    await fc.assert(
       fc.property(fc.string(), (value) => {
         const at = parseHttpDate(value);
         expect(at === undefined || Number.isFinite(at)).toBe(true);

@@ -1,6 +1,6 @@
 // RFC 9110 section 14: ranges of a stored body. If-Range never combines two versions.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import {
   isSatisfiable,
@@ -79,11 +79,11 @@ describe("several ranges of a thousand bytes", () => {
     expect(selectRange(range, undefined, STORED, 1000)).toEqual(expected);
   });
 
-  it("returns exactly the requested bytes except for gaps of up to 80, and none twice", () => {
+  it("returns exactly the requested bytes except for gaps of up to 80, and none twice", async () => {
     const member = fc.oneof(
       fc.tuple(fc.nat(1200), fc.nat(1200)).map(([a, b]) => [Math.min(a, b), Math.max(a, b)] as const),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(member, { minLength: 1, maxLength: 32 }), (members) => {
         const header = `bytes=${members.map(([a, b]) => `${a}-${b}`).join()}`;
         const selection = selectRange(header, undefined, STORED, 1000);
@@ -147,12 +147,12 @@ describe("RFC 9110 section 13.1.5: If-Range", () => {
   });
 });
 
-it("a selected part always lies within the body", () => {
+it("a selected part always lies within the body", async () => {
   const range = fc.oneof(
     fc.string(),
     fc.tuple(fc.option(fc.nat()), fc.option(fc.nat())).map(([from, to]) => `bytes=${from ?? ""}-${to ?? ""}`),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(range, fc.nat(1000), (value, length) => {
       const selection = selectRange(value, undefined, STORED, length);
       if (selection.kind !== "part") return;

@@ -1,7 +1,7 @@
 // When a stored response may be used (RFC 9111 section 4, RFC 5861): for which clients, in which tier, and after which
 // purges.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { type Circumstances, decideReuse, onlyIfCached } from "../../../edge/http/reuse.ts";
@@ -238,8 +238,8 @@ describe("properties", () => {
     mayServeStale: fc.boolean(),
   });
 
-  it("a response that must be revalidated, was purged, or is at a shield is never served stale", () => {
-    fc.assert(
+  it("a response that must be revalidated, was purged, or is at a shield is never served stale", async () => {
+    await fc.assert(
       fc.property(
         freshness,
         request,
@@ -262,8 +262,8 @@ describe("properties", () => {
     );
   });
 
-  it("a response that has become unusable with time never becomes usable again", () => {
-    fc.assert(
+  it("a response that has become unusable with time never becomes usable again", async () => {
+    await fc.assert(
       fc.property(freshness, fc.nat(300_000), fc.nat(300_000), (given_, early, later) => {
         const rank = { fresh: 0, "stale-while-revalidate": 1, revalidate: 2, unusable: 3 };
         const before = reuse(early / 1000, { freshness: given_ });

@@ -1,6 +1,6 @@
 // Which responses are stored, for how long, and why others are not (RFC 9111 sections 3, 4.2; RFC 5861; RFC 9213).
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { dateIn, decide, freshnessOf, NOW, policyWith, refusalOf } from "./exchange.ts";
@@ -395,8 +395,8 @@ describe("properties", () => {
     ["Set-Cookie", (headers) => [{ ...headers, "set-cookie": "a=b" }]],
     ["a Cookie in the request", (headers) => [headers, { request: { cookie: "a=b" } }]],
   ];
-  test.each(restrictions)("%s never makes a response storable", (_name, restrict) => {
-    fc.assert(
+  test.each(restrictions)("%s never makes a response storable", async (_name, restrict) => {
+    await fc.assert(
       fc.property(response, status, (headers, code) => {
         const [restricted, options] = restrict(present(headers));
         const before = decide(present(headers), { status: code }).kind;
@@ -406,8 +406,8 @@ describe("properties", () => {
     );
   });
 
-  it("no-store is never stored, unless must-understand overrides it", () => {
-    fc.assert(
+  it("no-store is never stored, unless must-understand overrides it", async () => {
+    await fc.assert(
       fc.property(response, status, (headers, code) => {
         const value = headers["cache-control"];
         fc.pre(!value.includes("must-understand"));
@@ -418,8 +418,8 @@ describe("properties", () => {
     );
   });
 
-  it("lifetimes and stale windows are never negative or longer than the retention, and forbid staleness completely or not at all", () => {
-    fc.assert(
+  it("lifetimes and stale windows are never negative or longer than the retention, and forbid staleness completely or not at all", async () => {
+    await fc.assert(
       fc.property(response, status, fc.integer({ min: 0, max: 10 * DAY }), (headers, code, old) => {
         const decision = decide(present(headers), { status: code, bornAt: epochMillis(NOW - old * 1000) });
         if (decision.kind === "refuse") return;
@@ -434,7 +434,7 @@ describe("properties", () => {
     );
   });
 
-  it("no header value makes it throw", () => {
+  it("no header value makes it throw", async () => {
     const names = [
       "cache-control",
       "cdn-cache-control",
@@ -446,7 +446,7 @@ describe("properties", () => {
       "cache-groups",
       "content-type",
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(fc.constantFrom(...names), fc.string({ maxLength: 40 })), (headers) => {
         expect(["store", "refuse"]).toContain(decide(headers).kind);
       }),

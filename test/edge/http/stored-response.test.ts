@@ -1,7 +1,7 @@
 // RFC 9111 section 4.2.3: a response's age on arrival and afterwards; and the policy that a route's configuration
 // results in.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { ageAt, bornAt } from "../../../edge/http/stored-response.ts";
@@ -47,12 +47,12 @@ describe("RFC 9111 section 4.2.3: age on arrival", () => {
 });
 
 describe("properties", () => {
-  it("no response is born after it arrived, and no age is negative", () => {
+  it("no response is born after it arrived, and no age is negative", async () => {
     const headers = fc.record({
       age: fc.oneof(fc.string(), fc.nat().map(String)),
       date: fc.oneof(fc.string(), fc.integer({ min: -99999, max: 99999 }).map(dateIn)),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         headers,
         fc.integer({ min: -9999, max: 9999 }),

@@ -1,7 +1,7 @@
 // Tags from the headers of other CDNs and of RFC 9875: their number is bounded, they are exact, and none is dropped
 // silently.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { hasTooManyTags, isControlHeader, MAX_TAGS, tagsOf } from "../../../edge/http/tags.ts";
@@ -44,9 +44,9 @@ describe("tags", () => {
     expect(tagsOf(more)).toHaveLength(MAX_TAGS);
   });
 
-  it("never make the parser throw, and each can be purged", () => {
+  it("never make the parser throw, and each can be purged", async () => {
     const name = fc.constantFrom("cache-tag", "surrogate-key", "edge-cache-tag", "cache-groups");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.dictionary(name, fc.string()), (headers) => {
         for (const tag of tagsOf(headersOf(headers))) expect(tag).toMatch(/^[!-+\--~]{1,1024}$/);
       }),

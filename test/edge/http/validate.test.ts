@@ -1,7 +1,7 @@
 // Revalidation of stored responses (RFC 9111 sections 3.2, 4.3), and clients' conditional requests (RFC 9110 section
 // 13).
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import {
   appliesToStored,
@@ -245,10 +245,10 @@ describe("RFC 9111 section 3.2: what a 304 changes", () => {
     expect(stored.headers.get("a")).toBe("old");
   });
 
-  it("changes nothing the second time", () => {
+  it("changes nothing the second time", async () => {
     const name = fc.constantFrom("a", "b", "age", "date", "etag", "content-length", "connection", "vary");
     const values = fc.array(fc.tuple(name, fc.constantFrom("a", "b", "1")), { maxLength: 6 });
-    fc.assert(
+    await fc.assert(
       fc.property(values, values, (before, update) => {
         const headersFrom = (lines: [string, string][]) => headersOf(Object.fromEntries(lines));
         const once = mergeNotModified({ headers: headersFrom(before) }, { headers: headersFrom(update) });

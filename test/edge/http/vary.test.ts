@@ -1,6 +1,6 @@
 // RFC 9111 section 4.1 and RFC 9110 section 12: the requests that may share a variant, and no others.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it, test } from "vitest";
 import { candidateNames, normalizeSelecting, variantKey, varyOf } from "../../../edge/http/vary.ts";
 import { headersOf, routeOf } from "./exchange.ts";
@@ -122,8 +122,8 @@ describe("properties", () => {
       .map((parts) => parts.join("")),
   );
 
-  it("normalizing is idempotent and never throws", () => {
-    fc.assert(
+  it("normalizing is idempotent and never throws", async () => {
+    await fc.assert(
       fc.property(name, value, (header, text) => {
         const once = normalizeSelecting(header, text);
         expect(normalizeSelecting(header, once)).toBe(once);
@@ -132,10 +132,10 @@ describe("properties", () => {
     );
   });
 
-  it("no two assignments of values to names share a key", () => {
+  it("no two assignments of values to names share a key", async () => {
     const plain = fc.string({ unit: fc.constantFrom("a", "b", ":", "=", "x"), maxLength: 4 });
     const headers = fc.dictionary(fc.constantFrom("a", "b", "x"), plain);
-    fc.assert(
+    await fc.assert(
       fc.property(headers, headers, (left, right) => {
         const same = variantKey(["a", "b", "x"], headersOf(left)) === variantKey(["a", "b", "x"], headersOf(right));
         const equal = ["a", "b", "x"].every((each) => left[each] === right[each]);

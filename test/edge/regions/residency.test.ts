@@ -2,7 +2,7 @@
 // `residency` reaches no other region. That applies to the edge's requests and leases, and to a shard's requests for
 // its shield.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { CONTINENTS } from "../../../config/runtime/geo/continents.ts";
 import { countryCodes } from "../../../config/runtime/geo/country-places.ts";
@@ -49,7 +49,7 @@ const history = fc
 
 test("a request reaches no region outside its route's residency, and gets a 503 if all others are unavailable", async () => {
   await fc.assert(
-    fc.asyncProperty(history, async ({ configured, steps, residency, preferred, shield }) => {
+    fc.property(history, async ({ configured, steps, residency, preferred, shield }) => {
       const checked = validate({
         origins: { shop: { url: "http://origin.test", shield } },
         regions: Object.fromEntries(configured.map((region) => [region, {}])),

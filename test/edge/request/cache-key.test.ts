@@ -1,7 +1,7 @@
 // Cache keys contain exactly what the route configures, namespaces depend on the route's rules, and purges match the
 // stored responses.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { normalizeUrl } from "../../../config/runtime/url/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
@@ -83,10 +83,10 @@ describe("the query follows the route's rules", () => {
     expect(key(`https://h.example/?${query}`, route()).forwardPath).toBe(`/?${query}`);
   });
 
-  test.each(["keep", "sort"])("with queryOrder %s the forwarded URL has the same key", (queryOrder) => {
+  test.each(["keep", "sort"])("with queryOrder %s the forwarded URL has the same key", async (queryOrder) => {
     const rule = keyed({ query: { except: ["utm_*"] }, queryOrder });
     const part = fc.stringMatching(/^[a-z%=+&?5]{0,8}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(part), (parts) => {
         const once = key(`https://h.example/?${parts.join("&")}`, rule);
         expect(key(`https://h.example${once.forwardPath}`, rule)).toEqual(once);
@@ -256,7 +256,7 @@ describe("a purge of a URL", () => {
     }
   });
 
-  test("covers every order and re-spelling of a requested URL", () => {
+  test("covers every order and re-spelling of a requested URL", async () => {
     const text = fc
       .array(fc.constantFrom(..."aA.~/-_!$'()*,;:@|[]{}^`\\é".split("")), { maxLength: 8 })
       .map((all) => all.join(""));
@@ -265,9 +265,9 @@ describe("a purge of a URL", () => {
     const input = fc.tuple(
       text,
       fc.array(fc.tuple(fc.constantFrom("v", "w", "utm_a", "b[]"), text), { maxLength: 4 }),
-      fc.infiniteStream(fc.nat(3)),
+      fc.iterator(fc.nat(3), { minLength: Number.POSITIVE_INFINITY }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(input, ([path, query, choices]) => {
         const respelt = (part: string) =>
           [...part]
@@ -296,12 +296,12 @@ describe("a purge of a URL", () => {
     );
   });
 
-  test("covers everything stored for that URL, for any URL and either spelling", () => {
+  test("covers everything stored for that URL, for any URL and either spelling", async () => {
     const url = fc.tuple(
       fc.constantFrom("/", "/a.jpg", "/A%2fb", "/%7Ea/./b", "/odd"),
       fc.array(fc.constantFrom("v=1", "w=2", "utm_a=3", "%76=4", "b", ""), { maxLength: 5 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(url, fc.constantFrom("http:", "https:"), ([path, query], scheme) => {
         const requestedUrl = `//h.example${path}?${query.join("&")}`;
         const normal = normalizeUrl(scheme + requestedUrl);

@@ -1,6 +1,6 @@
 // Conditions on a request choose its route, and purges still find everything that is stored for a URL.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { conditionsSchema } from "../../../config/schema/conditions.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
@@ -117,7 +117,7 @@ test("a request whose conditions are not met is left to the next route, and thei
   expect(requestFor(config, "/c", { cookie: "beta=1" }).route).toBe("all");
 });
 
-test("a purge of a URL covers the entries of every route that the conditions can choose", () => {
+test("a purge of a URL covers the entries of every route that the conditions can choose", async () => {
   const queries = ["all", "none", { only: ["a"] }, { except: ["a"] }];
   const route = fc.record({
     path: fc.constantFrom("/*", "/x/*", "*.jpg", "/X/*"),
@@ -131,7 +131,7 @@ test("a purge of a URL covers the entries of every route that the conditions can
     query: fc.constantFrom("", "?a=1", "?b=2&a=1", "?b=2"),
     cookies: fc.subarray(["a=1", "b=1", "c=1"]),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(route, { maxLength: 4 }), arriving, (routes, { path, query, cookies }) => {
       const checked = validate({
         origins: { shop: { url: "http://shop.test" } },

@@ -1,7 +1,7 @@
 // What origins receive: for shared fills only the parts in the key and the variant, otherwise everything except headers
 // that a client could forge.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { actionsOf } from "../../../edge/action/route-actions.ts";
@@ -230,9 +230,9 @@ describe("poisoning through unkeyed input is impossible", () => {
   // Headers that earlier responses of the URL named in `Vary`.
   const named = fc.subarray(["accept", "accept-language", "origin", "x-original-url"]);
 
-  test("two requests with equal keys and equal variants look the same to the origin, byte for byte", () => {
+  test("two requests with equal keys and equal variants look the same to the origin, byte for byte", async () => {
     let compared = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...rules),
         lines,

@@ -1,7 +1,7 @@
 // The regions for a client: residency is never violated, every eligible region is in the list once, and each rank has a
 // reason.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { CONTINENTS } from "../../../config/runtime/geo/continents.ts";
 import { countryCodes, countryPlace } from "../../../config/runtime/geo/country-places.ts";
@@ -153,8 +153,8 @@ describe("for any input", () => {
     unhealthy: regionSet,
   });
 
-  test("the list has each allowed, undrained region once and no others, with the unhealthy last", () => {
-    fc.assert(
+  test("the list has each allowed, undrained region once and no others, with the unhealthy last", async () => {
+    await fc.assert(
       fc.property(input, (generated) => {
         const { route, config, drained, unhealthy } = generated as unknown as ChoiceInput;
         const listed = ids(generated as unknown as ChoiceInput);
@@ -171,8 +171,8 @@ describe("for any input", () => {
     );
   });
 
-  test("the order of the input does not change the list", () => {
-    fc.assert(
+  test("the order of the input does not change the list", async () => {
+    await fc.assert(
       fc.property(input, (generated) => {
         const given = generated as unknown as ChoiceInput;
         const reversed = <Value extends object>(value: Value): Value =>

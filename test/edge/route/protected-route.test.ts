@@ -1,6 +1,6 @@
 // No spelling of a protected path bypasses its route, and sites without protected routes are not affected.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { normalizeUrl } from "../../../config/runtime/url/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
@@ -139,7 +139,7 @@ test("a path without a route stays without one", () => {
   expect(choose([route("vip", ["/vip/*"], { mode: "bypass" })], "//vip/a")).toBe("none");
 });
 
-test("the protected route applies for every escaping and folding of its path", () => {
+test("the protected route applies for every escaping and folding of its path", async () => {
   const routes = [route("vip", ["/vip/*"], { mode: "bypass" }), route("rest", undefined)];
   const hex = (character: string) => `%${character.charCodeAt(0).toString(16)}`;
   const spelling = fc.tuple(
@@ -151,7 +151,7 @@ test("the protected route applies for every escaping and folding of its path", (
     ),
     fc.constantFrom("/", "//", "%2f", "%5C", "%252f", ";x/", "/./", "%2f/"),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(spelling, ([before, letters, after]) => {
       expect(choose(routes, `${before}${letters.join("")}${after}a`)).toBe("vip");
     }),
@@ -159,9 +159,9 @@ test("the protected route applies for every escaping and folding of its path", (
   );
 });
 
-test("the number of readings is limited for any path", () => {
+test("the number of readings is limited for any path", async () => {
   const piece = fc.constantFrom("/", "%2f", "%252f", "..", ";a", "\\", "%5c", "a", "%c0%af", "%u002f", ".", "%");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 60 }), (pieces) => {
       const path = pathOf(`/${pieces.join("")}`);
       const readings = readingsOf(path);

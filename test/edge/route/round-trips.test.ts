@@ -1,6 +1,6 @@
 // Regions are ranked by estimated and then by measured round trips. The order changes only for a clear difference.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { dataCentre } from "../../../config/runtime/geo/data-centres.ts";
 import type { Trip } from "../../../config/runtime/geo/expected-trip.ts";
@@ -82,14 +82,14 @@ describe("the order of regions", () => {
     expect(isolate.trips.from(amsterdam, REGIONS)[0]?.region).toBe("weur");
   });
 
-  test("never changes for responses that differ by less than the margin", () => {
+  test("never changes for responses that differ by less than the margin", async () => {
     const noise = fc.array(
       fc.tuple(fc.constantFrom("weur" as const, "eeur" as const), fc.integer({ min: 30, max: 49 })),
       {
         maxLength: 200,
       },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(noise, (samples) => {
         const isolate = new Isolate();
         isolate.responds("weur", ...times(40, 40));
@@ -101,8 +101,8 @@ describe("the order of regions", () => {
   });
 });
 
-test("the measured round trip comes to what all responses take", () => {
-  fc.assert(
+test("the measured round trip comes to what all responses take", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 400 }), (roundTrip) => {
       const isolate = new Isolate();
       isolate.responds("weur", ...times(MINUTE, roundTrip));
@@ -122,8 +122,8 @@ describe("whatever the round trips", () => {
     .map((list) => list.map((trip): Trip => ({ ...trip, roundTrip: millis(trip.roundTrip), source: "measured" })));
   const isClear = (fast: Millis, slow: Millis): boolean => slow - fast > 20 && fast < slow * 0.67;
 
-  test("every region is in the order once, and none follows one that is clearly slower", () => {
-    fc.assert(
+  test("every region is in the order once, and none follows one that is clearly slower", async () => {
+    await fc.assert(
       fc.property(trips, (given) => {
         const ordered = inOrder(given);
         expect([...ordered].sort((a, b) => (a.region < b.region ? -1 : 1))).toEqual(
@@ -136,8 +136,8 @@ describe("whatever the round trips", () => {
     );
   });
 
-  test("an order that was settled stays as it is", () => {
-    fc.assert(
+  test("an order that was settled stays as it is", async () => {
+    await fc.assert(
       fc.property(trips, (given) => {
         const ordered = inOrder(given);
         expect(inOrder(ordered)).toEqual(ordered);

@@ -1,6 +1,6 @@
 // Shields: the configured ones first, then the nearest to the origin, and never one outside the residency.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
@@ -45,9 +45,9 @@ test.each([
   expect(shieldsToTry(["enam", "wnam", "weur", "apac", "oc"], own, 3)).toEqual(expected);
 });
 
-test("whichever regions are lost, a fill contacts only shields that a change reaches before its region", () => {
+test("whichever regions are lost, a fill contacts only shields that a change reaches before its region", async () => {
   const some = fc.uniqueArray(fc.constantFrom(...REGION_IDS), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...REGION_IDS), some, some, (own, shield, lost) => {
       const from = origin({ shield });
       const order = shieldsByHealth(own, from, ALL, new Set(lost));
@@ -65,9 +65,9 @@ test.each([
   expect(shieldsBefore(own, origin({ shield }), ALL)).toEqual(expected);
 });
 
-test("every participating, allowed region is in the list once, and no others", () => {
+test("every participating, allowed region is in the list once, and no others", async () => {
   const some = fc.uniqueArray(fc.constantFrom(...REGION_IDS), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(some, fc.option(some, { nil: undefined }), some, (taking, allowed, shield) => {
       const listed = shieldRegions(origin({ shield }), configOf(...taking), allowed);
       const due = taking.filter((region) => allowed?.includes(region) ?? true);

@@ -1,6 +1,6 @@
 // Among almost equally near regions, a client gets the one on the way to the shield, and keeps it.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { dataCentre } from "../../../config/runtime/geo/data-centres.ts";
 import { roundTrip } from "../../../config/runtime/geo/distance.ts";
@@ -44,9 +44,9 @@ test.each([
   expect(regions.homeOf(client)).toBe("apac");
 });
 
-test("no region precedes one that is more than 10 ms nearer, and none is missing", () => {
+test("no region precedes one that is more than 10 ms nearer, and none is missing", async () => {
   const times = fc.array(fc.integer({ min: 1, max: 60 }), { minLength: 11, maxLength: 11 });
-  fc.assert(
+  await fc.assert(
     fc.property(times, fc.constantFrom(...REGION_IDS), (away, shield) => {
       const trips = REGION_IDS.map(
         (region, at) => ({ region, roundTrip: millis(away[at] ?? 0), source: "published" }) as const,

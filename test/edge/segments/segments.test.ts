@@ -1,7 +1,7 @@
 // The segments that a range needs, and those that are complete in the received bytes: at every boundary, and for all
 // sizes.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   alignedRange,
@@ -46,9 +46,9 @@ describe("the segments of a set", () => {
     expect(all.map(({ first, last }) => [first, last])).toEqual(ranges);
   });
 
-  test("cover every byte once, and a range needs exactly those that contain its bytes", () => {
+  test("cover every byte once, and a range needs exactly those that contain its bytes", async () => {
     const sizes = fc.tuple(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 1, max: 40 }), fc.nat(299), fc.nat(299));
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, ([total, size, a, b]) => {
         const of = set(total, size);
         const [first, last] = [Math.min(a, b, total - 1), Math.min(Math.max(a, b), total - 1)];

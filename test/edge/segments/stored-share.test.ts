@@ -1,6 +1,6 @@
 // A partly stored response of a large object: its Cache-Status (RFC 9211) and the counted bytes.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { SEGMENT_BYTES } from "../../../edge/segments/segments.ts";
 import { segmentsWith, shareOf } from "../../../edge/segments/stored-share.ts";
@@ -85,7 +85,7 @@ describe("a response from a large object", () => {
   test("for any ranges in any order, the announced shares match the sent bytes and the origin's requests", async () => {
     const place = fc.integer({ min: 0, max: 6 * SIZE - 1 });
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.tuple(place, place), { minLength: 2, maxLength: 6 }), async (ranges) => {
+      fc.property(fc.array(fc.tuple(place, place), { minLength: 2, maxLength: 6 }), async (ranges) => {
         const { get, origin } = large();
         for (const [a, b] of ranges) {
           const [first, last] = [Math.min(a, b), Math.max(a, b)];
@@ -105,10 +105,10 @@ describe("a response from a large object", () => {
   });
 });
 
-test("a share counts each requested byte once, on either side of a segment boundary", () => {
+test("a share counts each requested byte once, on either side of a segment boundary", async () => {
   const set = { total: 25, size: 10, etag: '"1"', variant: "", tags: [] };
   const byte = fc.integer({ min: 0, max: 24 });
-  fc.assert(
+  await fc.assert(
     fc.property(byte, byte, fc.uniqueArray(fc.integer({ min: 0, max: 2 })), (a, b, held) => {
       const range = { first: Math.min(a, b), last: Math.max(a, b) };
       const bytes = Array.from({ length: range.last - range.first + 1 }, (_, index) => range.first + index);

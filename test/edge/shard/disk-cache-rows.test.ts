@@ -1,7 +1,7 @@
 // The rows of a disk cache after any order of writes, evictions and restarts: a request gets the newest response that it
 // selects, or none. Ids are short enough to collide, which must cost no more than a response.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { addMillis, bytes, epochMillis, MiB, millis } from "../../../config/runtime/units.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
@@ -95,7 +95,7 @@ const STEP = fc.oneof(
   fc.constant((world: World) => world.restart()),
 );
 
-test("a request gets the newest response that it selects, or none", () => {
+test("a request gets the newest response that it selects, or none", async () => {
   let found = 0;
   const check = (world: World, key: string, language: string): void => {
     const index = world.find(key, language);
@@ -113,7 +113,7 @@ test("a request gets the newest response that it selects, or none", () => {
       for (const key of KEYS) for (const language of LANGUAGES) check(world, key, language);
     }
   };
-  fc.assert(fc.property(fc.array(STEP, { maxLength: 30 }), run), { numRuns: 500 });
+  await fc.assert(fc.property(fc.array(STEP, { maxLength: 30 }), run), { numRuns: 500 });
   expect(found).toBeGreaterThan(500);
 });
 

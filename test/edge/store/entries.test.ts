@@ -1,7 +1,7 @@
 // The isolate's store under any order of additions and removals: its byte count is correct, and its lists contain no
 // removed entry.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytes, KiB } from "../../../config/runtime/units.ts";
 import { EntryStore, MAX_VARIANTS } from "../../../edge/store/entries.ts";
@@ -21,8 +21,8 @@ const step = fc.record({
 
 const PLACE = { shard: "s0", key: "k", url: "http://site.test/k" };
 
-test("a shard's totals match its items, whatever was added, removed, replaced or too large", () => {
-  fc.assert(
+test("a shard's totals match its items, whatever was added, removed, replaced or too large", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const store = new EntryStore(bytes(16 * KiB));
       for (const { act, shard, key, vary, variant, size } of steps) {

@@ -1,6 +1,6 @@
 // The order in which a site's origins are tried: the same for equal keys, by weight over many, backups last.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import type { Origin } from "../../../config/schema/schema.ts";
@@ -27,9 +27,9 @@ test("origins that share requests get their weights' shares of all keys, and one
   }
 });
 
-test("without one origin, all keys of the others stay where they are", () => {
+test("without one origin, all keys of the others stay where they are", async () => {
   const weight = fc.integer({ min: 1, max: 100 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), fc.tuple(weight, weight, weight), (key, [a, b, c]) => {
       const all = originOrder("a", configOf({ balance: { a, b, c } }), key);
       const fewer = originOrder("a", configOf({ balance: { a, b } }), key);

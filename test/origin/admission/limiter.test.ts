@@ -1,6 +1,6 @@
 // The limiter: its rules as tables, and its guarantees with random histories, compared with a simple model.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { Limiter, type LimiterEffect, type LimiterEvent, type Share } from "../../../origin/admission/limiter.ts";
@@ -118,8 +118,8 @@ describe("a limiter", () => {
     { maxLength: 200 },
   );
 
-  test("keeps its limit, its bound and the order of ranks and arrivals, and loses no request, in any sequence", () => {
-    fc.assert(
+  test("keeps its limit, its bound and the order of ranks and arrivals, and loses no request, in any sequence", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 4 }), fc.nat(5), actions, (limit, bound, history) => {
         const limiter = limiterOf(limit, bound, 100);
         let now = 1000;
@@ -223,7 +223,7 @@ describe("shares of a limiter", () => {
     expect(limiter.step({ kind: "arrive", id: 7, shares: one }, at(1)), "a place was given back").toEqual([]);
   });
 
-  test("no share is exceeded, and no waiter is left while a slot is available to it, in any sequence", () => {
+  test("no share is exceeded, and no waiter is left while a slot is available to it, in any sequence", async () => {
     const event = fc.record({
       kind: fc.constantFrom("arrive", "arrive", "arrive", "leave", "leave", "cancel", "tick", "recheck"),
       pick: fc.nat(),
@@ -231,7 +231,7 @@ describe("shares of a limiter", () => {
       names: fc.subarray(["page", "client", "uploads"]),
       pass: fc.nat(40),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 150 }), (history) => {
         const limiter = new Limiter({ maxConcurrent: 4, maxQueued: 6, queueTimeout: millis(100) });
         const max: Record<string, number> = { page: 2, client: 3, uploads: 1 };

@@ -1,6 +1,6 @@
 // The pure parts of the example origin, on which other tests rely.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { allProducts, findProduct, PRODUCT_COUNT, validatorsOf } from "../../../origin/example/catalogue.ts";
 import { fillBytes } from "../../../origin/example/large-file.ts";
@@ -26,10 +26,10 @@ describe("a product", () => {
 });
 
 describe("the large file", () => {
-  it("has the same bytes in every range", () => {
+  it("has the same bytes in every range", async () => {
     const whole = new Uint8Array(10_000);
     fillBytes(whole, 0);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(9_999), fc.nat(9_999), (a, b) => {
         const [first, end] = [Math.min(a, b), Math.max(a, b)];
         const part = new Uint8Array(end - first);

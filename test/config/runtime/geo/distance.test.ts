@@ -1,6 +1,6 @@
 // Distances compared with published great-circle distances between cities, and the properties of every distance.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { BASE_ROUND_TRIP, greatCircle, roundTrip } from "../../../../config/runtime/geo/distance.ts";
 import { type Coordinates, REGIONS } from "../../../../config/runtime/geo/regions.ts";
@@ -31,8 +31,8 @@ describe("the great-circle distance", () => {
     expect(distance).toBeCloseTo(222.4, 0);
   });
 
-  it("is symmetric, zero from a point to itself and never beyond half the circumference", () => {
-    fc.assert(
+  it("is symmetric, zero from a point to itself and never beyond half the circumference", async () => {
+    await fc.assert(
       fc.property(point, point, (a, b) => {
         expect(greatCircle(a, b)).toBeCloseTo(greatCircle(b, a), 6);
         expect(greatCircle(a, a)).toBe(0);

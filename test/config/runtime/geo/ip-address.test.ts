@@ -1,7 +1,7 @@
 // IP addresses are parsed strictly and have one normal form. Addresses without a place are not looked up.
 
 import { isIP, isIPv4, SocketAddress } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { parseIpAddress } from "../../../../config/runtime/geo/ip-address.ts";
 
@@ -54,9 +54,9 @@ describe("reading", () => {
     expect(parseIpAddress(text)).toBeUndefined();
   });
 
-  test("agrees with Node about valid addresses and their spelling", () => {
+  test("agrees with Node about valid addresses and their spelling", async () => {
     const text = fc.oneof(fc.ipV4(), fc.ipV6(), fc.stringMatching(/^[0-9a-f:.]{0,20}$/));
-    fc.assert(
+    await fc.assert(
       fc.property(text, (address) => {
         const parsed = parseIpAddress(address);
         expect(parsed !== undefined).toBe(isIP(address) !== 0);

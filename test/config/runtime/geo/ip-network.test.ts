@@ -1,7 +1,7 @@
 // IP networks are parsed strictly, contain exactly their addresses, and distinguish clients.
 
 import { BlockList } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { parseIpAddress } from "../../../../config/runtime/geo/ip-address.ts";
 import { clientNetwork, networkSet, parseIpNetwork } from "../../../../config/runtime/geo/ip-network.ts";
@@ -42,9 +42,9 @@ describe("an invalid network", () => {
   });
 });
 
-test("networks contain the same addresses as in Node", () => {
+test("networks contain the same addresses as in Node", async () => {
   const address = fc.oneof(fc.ipV4(), fc.ipV6()).map((text) => parseIpAddress(text)?.text ?? "");
-  fc.assert(
+  await fc.assert(
     fc.property(address, address, fc.integer({ min: 0, max: 128 }), (base, other, length) => {
       const family = base.includes(":") ? "ipv6" : "ipv4";
       const bits = family === "ipv4" ? length % 33 : length;
@@ -61,12 +61,12 @@ test("networks contain the same addresses as in Node", () => {
   );
 });
 
-test("a list of nested and repeated networks, in any order, contains what any one of them does", () => {
+test("a list of nested and repeated networks, in any order, contains what any one of them does", async () => {
   const network = fc
     .tuple(fc.nat(255), fc.nat(6))
     .map(([last, free]) => `10.0.0.${(last >> free) << free}/${32 - free}`);
   const addresses = Array.from({ length: 256 }, (_, last) => `10.0.0.${last}`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(network, { size: "medium", maxLength: 30 }), (networks) => {
       const [all, each] = [networkSet(["::/0", ...networks]), networks.map((one) => networkSet([one]))];
       expect(addresses.filter((one) => all.has(one))).toEqual(

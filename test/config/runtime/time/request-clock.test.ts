@@ -1,17 +1,17 @@
 // The clock of a request at an edge, on a platform whose timers hold the clock back.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { RequestClock } from "../../../../config/runtime/time/request-clock.ts";
 import { millis } from "../../../../config/runtime/units.ts";
 import { HeldClock } from "../../../fixtures/held-clock.ts";
 
-test("every reading is true and every delay ends once, after its time, however late the timers are", () => {
+test("every reading is true and every delay ends once, after its time, however late the timers are", async () => {
   const duration = fc.integer({ min: 0, max: 300 });
   const turns = fc.array(
     fc.record({ takes: duration, delays: fc.array(duration, { maxLength: 3 }), reads: fc.boolean() }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(turns, (all) => {
       const native = new HeldClock();
       const clock = new RequestClock(native.ports);

@@ -1,6 +1,6 @@
 // The token bucket: bursts, refills and its bounds, in simulated time.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Bucket, secondsUntil, takeFrom } from "../../../../config/runtime/time/token-bucket.ts";
 import { type EpochMillis, epochMillis } from "../../../../config/runtime/units.ts";
@@ -40,8 +40,8 @@ test("a clock that was set back refills nothing, and one set forward never excee
   expect(takeFrom({ left: 0, at: at(0) }, RATE, at(1e6)).bucket.left).toBe(2);
 });
 
-test("over any time, no more is admitted than the burst and the refill", () => {
-  fc.assert(
+test("over any time, no more is admitted than the burst and the refill", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 0, max: 4000 }), { maxLength: 60 }), (gaps) => {
       let bucket: Bucket | undefined;
       let now = 0;
@@ -74,8 +74,8 @@ const anyRate = fc.record({
   perSecond: fc.oneof(fc.integer({ min: 1, max: 500 }), fc.double({ min: 1e-4, max: 10, noNaN: true })),
 });
 
-test("a request that returns after its announced wait is admitted, for any rate and cost", () => {
-  fc.assert(
+test("a request that returns after its announced wait is admitted, for any rate and cost", async () => {
+  await fc.assert(
     fc.property(anyRate, fc.double({ min: 0.01, max: 1, noNaN: true }), (rate, share) => {
       const cost = Math.max(0.1, share * rate.burst);
       let now = 0;
@@ -93,8 +93,8 @@ test("a request that returns after its announced wait is admitted, for any rate 
   );
 });
 
-test("the announced wait is never a whole second too long, and never zero", () => {
-  fc.assert(
+test("the announced wait is never a whole second too long, and never zero", async () => {
+  await fc.assert(
     fc.property(anyRate, (rate) => {
       const { bucket } = takeFrom(undefined, rate, at(0), rate.burst);
       const wait = secondsUntil(bucket, rate, 1);

@@ -1,6 +1,6 @@
 // The normal form of URLs: equivalent URLs have the same form, different ones do not, and normalizing is idempotent.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import { normalizePart, normalizeUrl, partsOfUrl, targetOfUrl } from "../../../../config/runtime/url/normal-url.ts";
@@ -95,9 +95,9 @@ describe("a URL is normalized", () => {
     expect(normalizeUrl(`https://h/${"é".repeat(LIMITS.urlCharacters / 2)}`).kind).toBe("invalid");
   });
 
-  test("a character that is invalid in URLs equals its escape, in paths and in queries", () => {
+  test("a character that is invalid in URLs equals its escape, in paths and in queries", async () => {
     const forbidden = fc.constantFrom(...'|[]{}^`"<>\\'.split(""), "é", "ش", "😀");
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.oneof(forbidden, fc.constantFrom("a", "/", "=", "&", ".")), { maxLength: 12 }),
         (pieces) => {
@@ -113,9 +113,9 @@ describe("a URL is normalized", () => {
     );
   });
 
-  test("normalizing is idempotent, and path and query are returned unchanged", () => {
+  test("normalizing is idempotent, and path and query are returned unchanged", async () => {
     const piece = fc.constantFrom(..."aA.~/?%&=;2eEfF36é'\"\\|".split(""), "%2e", "%2F", "%7E", "..", "%");
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 24 }), (pieces) => {
         const once = normalizeUrl(`http://Host.example/${pieces.join("")}`);
         if (once.kind === "invalid") return;

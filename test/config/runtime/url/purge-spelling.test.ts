@@ -1,7 +1,7 @@
 // Purges may match more than requested, but never less: all spellings that an origin may treat alike have the same form
 // for purges.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { normalizeUrl } from "../../../../config/runtime/url/normal-url.ts";
 import { purgeSpelling } from "../../../../config/runtime/url/purge-spelling.ts";
@@ -52,7 +52,7 @@ test("for both schemes it folds path and query alike", () => {
   expect(purgeSpelling("//h//a%2Fb?b&a")).toBe("//h/a/b?a&b");
 });
 
-test("the purge spelling is idempotent, and the same for a URL and its normal form", () => {
+test("the purge spelling is idempotent, and the same for a URL and its normal form", async () => {
   const piece = fc.constantFrom(
     ..."aA.~/?%&=;2eF36é'\"\\|+".split(""),
     "%2e",
@@ -63,7 +63,7 @@ test("the purge spelling is idempotent, and the same for a URL and its normal fo
     "/./",
     "%2e%2e",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 24 }), (pieces) => {
       const once = spelling(`http://h/${pieces.join("")}`);
       expect(purgeSpelling(once)).toBe(once);

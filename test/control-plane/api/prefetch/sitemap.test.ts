@@ -1,6 +1,6 @@
 // Reading sitemaps, which are untrusted input.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   InvalidSitemap,
@@ -128,7 +128,7 @@ describe("a sitemap", () => {
   });
 });
 
-test("whatever the text, reading it ends with a result", () => {
+test("whatever the text, reading it ends with a result", async () => {
   const piece = fc.constantFrom(
     "<urlset>",
     "</urlset>",
@@ -149,7 +149,7 @@ test("whatever the text, reading it ends with a result", () => {
     "x",
     " ",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 60 }), (pieces) => {
       expect(["urls", "index", "invalid"]).toContain(read(pieces.join(""), 5).kind);
     }),
@@ -157,9 +157,9 @@ test("whatever the text, reading it ends with a result", () => {
   );
 });
 
-test("every URL escaped for XML is read back unchanged", () => {
+test("every URL escaped for XML is read back unchanged", async () => {
   const escaped = (text: string): string => text.replace(/[&<>"']/g, (character) => `&#${character.codePointAt(0)};`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.webUrl({ withQueryParameters: true }), { maxLength: 8 }), (urls) => {
       const text = urlset(urls.map((one) => url(escaped(one))).join(""));
       expect(read(text)).toEqual({ kind: "urls", locations: urls, omitted: 0 });

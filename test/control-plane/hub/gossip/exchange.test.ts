@@ -1,7 +1,7 @@
 // The events that one hub sends to another, over every pair of vectors: batches are bounded, deliver everything in the
 // end, and are never accepted over a gap.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { isSameEvent, lacking, sortEvents, withEvents } from "../../../../control-plane/hub/gossip/exchange.ts";
@@ -34,8 +34,8 @@ const vectors = fc.tuple(fc.nat(9), fc.nat(9), fc.nat(9)).map((counters) => {
 });
 
 describe("a batch", () => {
-  test("has the events that the other hub lacks, in log order and within its limits, and says if some are left", () => {
-    fc.assert(
+  test("has the events that the other hub lacks, in log order and within its limits, and says if some are left", async () => {
+    await fc.assert(
       fc.property(
         vectors,
         vectors,
@@ -55,8 +55,8 @@ describe("a batch", () => {
     );
   });
 
-  test("follows batch until everything is delivered, however small they are", () => {
-    fc.assert(
+  test("follows batch until everything is delivered, however small they are", async () => {
+    await fc.assert(
       fc.property(vectors, vectors, (mine, theirs) => {
         let known: Vector = theirs;
         for (let round = 0; round < 27; round++) {
@@ -69,9 +69,9 @@ describe("a batch", () => {
 });
 
 describe("received events", () => {
-  test("are accepted once each and never over a gap, despite loss, repetition and reordering", () => {
+  test("are accepted once each and never over a gap, despite loss, repetition and reordering", async () => {
     const all = HUBS.flatMap((hub) => read(hub, 0, 5));
-    fc.assert(
+    await fc.assert(
       fc.property(vectors, fc.array(fc.constantFrom(...all), { maxLength: 30 }), (vector, events) => {
         const { fresh, repeated } = sortEvents(events, vector);
         const counters: Record<HubId, number> = { ...vector };

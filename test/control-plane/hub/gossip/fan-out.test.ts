@@ -1,6 +1,6 @@
 // The hubs that a hub notifies, and the pauses between repairs.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   chooseTargets,
@@ -23,12 +23,12 @@ describe("the hubs to notify", () => {
     expect(chooseTargets(peers(GOSSIP_DIRECT + 1), () => 0.999)).toHaveLength(GOSSIP_FAN_OUT);
   });
 
-  test("a sample has no peer twice and as many as there are", () => {
-    fc.assert(
+  test("a sample has no peer twice and as many as there are", async () => {
+    await fc.assert(
       fc.property(
         fc.nat(20),
         fc.nat(25),
-        fc.infiniteStream(fc.double({ min: 0, max: 0.999999, noNaN: true })),
+        fc.iterator(fc.double({ min: 0, max: 0.999999, noNaN: true }), { minLength: Number.POSITIVE_INFINITY }),
         (count, wanted, stream) => {
           const chosen = sample(peers(count), wanted, () => stream.next().value as number);
           expect(chosen).toHaveLength(Math.min(count, wanted));

@@ -1,6 +1,6 @@
 // The queue behind emulated distances, with a clock that only the test moves.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { bytes, millis } from "../../../../config/runtime/units.ts";
 import { DelayQueue } from "../../../../control-plane/local/link/delay-queue.ts";
@@ -17,9 +17,9 @@ describe("a delay queue", () => {
     expect(queue.nextDueAt).toBeUndefined();
   });
 
-  it("keeps the order, delays each item by the same time and loses none, whenever it is polled", () => {
+  it("keeps the order, delays each item by the same time and loses none, whenever it is polled", async () => {
     const gaps = fc.array(fc.record({ gap: fc.nat(30), size: fc.nat(50), take: fc.boolean() }), { maxLength: 50 });
-    fc.assert(
+    await fc.assert(
       fc.property(gaps, fc.nat(100), (steps, delay) => {
         const queue = new DelayQueue<{ readonly index: number; readonly at: number }>(millis(delay), bytes(100));
         const out: number[] = [];

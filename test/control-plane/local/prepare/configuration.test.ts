@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
 import { parseJson } from "../../../../config/runtime/parse-json.ts";
 import { checkConfiguration } from "../../../../control-plane/deploy/checks/configuration-checks.ts";
@@ -67,9 +67,9 @@ test.each([
   expect(jsonError(text)).toEqual({ line, column, detail: expect.stringContaining(detail) });
 });
 
-test("an error is found in exactly the texts that are not JSON", () => {
+test("an error is found in exactly the texts that are not JSON", async () => {
   const typed = fc.constantFrom("", ...'{}[],:"\\ 0-.e\n');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json(), fc.nat(), typed, fc.nat(1), (json, number, sign, removed) => {
       const at = number % json.length;
       const text = json.slice(0, at) + sign + json.slice(at + removed);

@@ -1,6 +1,6 @@
 // Which changes of routes need a deployment: a table of settings, and the edge's own router to decide what matches.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type Route, routeSchema } from "../../../../config/schema/schema.ts";
 import { routePairs } from "../../../../control-plane/operations/protection/route-pairs.ts";
@@ -162,7 +162,7 @@ test("routes that are too intricate to compare need a deployment, unless their m
   expect(found(many, many)).toEqual([]);
 });
 
-test("the pairs include all that the edge's router makes, and without conditions no others (seed 1)", () => {
+test("the pairs include all that the edge's router makes, and without conditions no others (seed 1)", async () => {
   const some = (...values: string[]) => fc.subarray(values, { minLength: 1, maxLength: 2 });
   const match = fc.record(
     {
@@ -200,5 +200,5 @@ test("the pairs include all that the edge's router makes, and without conditions
     expect([...real.difference(pairs)]).toEqual([]);
     if ([...version, ...compiled].every(({ match }) => !match.when)) expect(pairs).toEqual(real);
   };
-  fc.assert(fc.property(routes, routes, agrees), { seed: 1, numRuns: 200 });
+  await fc.assert(fc.property(routes, routes, agrees), { seed: 1, numRuns: 200 });
 });

@@ -1,7 +1,7 @@
 // The best source determines a client's place, every place names its source, and only an unreadable `Meridian-From` is
 // an error.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { REGION_IDS, REGIONS } from "../../../../config/runtime/geo/regions.ts";
 import { type LocateInput, locate } from "../../../../edge/route/geo/locate.ts";
@@ -133,14 +133,14 @@ describe("the data centre", () => {
   });
 });
 
-test("every input gives a place on the earth or an error", () => {
+test("every input gives a place on the earth or an error", async () => {
   const text = fc.option(fc.oneof(fc.string(), fc.constantFrom("JP", "1,2", "203.0.113.7", "NaN", "1e9")), {
     nil: undefined,
   });
   const cf = fc.option(fc.record({ country: text, continent: text, latitude: text, longitude: text }), {
     nil: undefined,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(text, cf, text, (from, cfInfo, address) => {
       const place = at({ from, cf: cfInfo, address });
       if ("kind" in place) return;

@@ -2,7 +2,7 @@
 // tier that has folded old purges into one of everything can still store the response. Compared with a set that knows
 // every single purge, raising the stamp never changes a verdict.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import type { PurgeEvent, Scope } from "../../../../control-plane/purge/event.ts";
@@ -148,8 +148,8 @@ function setOf(events: readonly PurgeEvent[], records: number): PurgeSet {
 const beyond = (set: PurgeSet, vector: Vector): boolean => !coversAll(set.vector, vector);
 
 describe("a raised stamp", () => {
-  test("gives the same verdict as the original one in every set that knows each purge, however the checking tier's set was folded", () => {
-    fc.assert(
+  test("gives the same verdict as the original one in every set that knows each purge, however the checking tier's set was folded", async () => {
+    await fc.assert(
       fc.property(
         histories,
         fc.nat(12),
@@ -171,8 +171,8 @@ describe("a raised stamp", () => {
     );
   });
 
-  test("is alive for a tier that knows all purges only as folded, if it is alive for the checking tier", () => {
-    fc.assert(
+  test("is alive for a tier that knows all purges only as folded, if it is alive for the checking tier", async () => {
+    await fc.assert(
       fc.property(histories, vectors, (history, seen) => {
         const shieldPurges = setOf(eventsOf(history), 1_000);
         const { vector } = shieldPurges;
@@ -188,8 +188,8 @@ describe("a raised stamp", () => {
     );
   });
 
-  test("covers nothing that the checking tier does not know without gaps", () => {
-    fc.assert(
+  test("covers nothing that the checking tier does not know without gaps", async () => {
+    await fc.assert(
       fc.property(histories, vectors, vectors, (history, seen, requested) => {
         const shieldPurges = setOf(eventsOf(history), 1_000);
         for (const target of targets) {

@@ -1,7 +1,7 @@
 // Large objects in a shard: the segments that a request fetches, bytes at every boundary, one fetch for many clients,
 // and readers of an object that changes, is purged or is truncated.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import { MiB } from "../../../../config/runtime/units.ts";
@@ -144,7 +144,7 @@ describe("boundaries", () => {
       edge.map((wanted) => `bytes=-${wanted}`),
     );
     await fc.assert(
-      fc.asyncProperty(range, async (header) => {
+      fc.property(range, async (header) => {
         const { status, bytes, contentRange } = await get(header);
         const [, from = "", to = ""] = /^bytes=(\d*)-(\d*)$/.exec(header) ?? [];
         const first = from === "" ? Math.max(0, total - Number(to)) : Number(from);
@@ -313,7 +313,7 @@ describe("an object that changes", () => {
   test("any schedule of changes and purges gives bytes of one version, and a proper end only with all of them", async () => {
     const step = fc.constantFrom("change", "purge", "read", "range");
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 2, maxLength: 8 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 2, maxLength: 8 }), async (steps) => {
         const { origin, world } = large(4 * SIZE);
         const reading: Promise<void>[] = [];
         for (const [index, what] of steps.entries()) {

@@ -1,7 +1,7 @@
 // Large objects from origins that ignore ranges, sometimes or always, or return other ranges than requested, as RFC
 // 9110 sections 14.2 and 15.3.7 permit: the bytes that clients get, and the origin's requests.
 
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { MiB } from "../../../../config/runtime/units.ts";
 import { SEGMENT_BYTES } from "../../../../edge/segments/segments.ts";
@@ -192,7 +192,7 @@ describe.each(tiers)("for any behaviour of an origin with ranges, behind a %s", 
 
   test("each response has the announced bytes, and none fails while the object stays the same", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer({ min: 3 * MiB, max: 5 * MiB }),
         fc.array(manner, { minLength: 1, maxLength: 6 }),
         fc.array(range, { minLength: 1, maxLength: 4 }),
@@ -218,7 +218,7 @@ describe.each(tiers)("for any behaviour of an origin with ranges, behind a %s", 
 
   test("a response of a changing object has bytes of one version, and a proper end only with all of them", async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(fc.tuple(manner, fc.integer({ min: 1, max: 3 })), { minLength: 1, maxLength: 8 }),
         fc.array(range, { minLength: 1, maxLength: 4 }),
         async (turns, ranges) => {
