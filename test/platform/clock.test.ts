@@ -1,7 +1,5 @@
 // Nodes whose timers are late, and so hold their clocks back. All run on this machine, so a reading that is earlier
 // than the test's own is wrong.
-// Inside `blockConcurrencyWhile`, the clock can pass a timer that was started outside, and is then held at that later
-// reading (workerd, `IoContext::observeTime`), which `Timers` would not recognise.
 
 import type { ServerResponse } from "node:http";
 import { afterEach, expect, test } from "vitest";

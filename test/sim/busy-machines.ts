@@ -51,7 +51,7 @@ const slowBody = (chance: Chance): Partial<Plan> => ({
   ]),
 });
 
-export function heldClocks(chance: Chance, links: LinkPlan): Partial<Plan> {
+function busyMachine(chance: Chance, links: LinkPlan): Partial<Plan> {
   if (chance.is(0.15)) return slowBody(chance);
   const busy = chance.pick([busyHub, busyHub, busyHolder("shards"), busyHolder("edge")]);
   return {
@@ -64,6 +64,12 @@ export function heldClocks(chance: Chance, links: LinkPlan): Partial<Plan> {
     steps: inOrder([...traffic(chance), ...busy(chance), purges(BEGINS, chance.pick([NEAR, FAR]), chance)]),
   };
 }
+
+/** In half of the runs, no node can leave a timer's event. */
+export const heldClocks = (chance: Chance, links: LinkPlan): Partial<Plan> => ({
+  ...busyMachine(chance, links),
+  staysInTimers: chance.is(0.5),
+});
 
 /** A separate random stream. */
 const BUSY = 9_000_003;
@@ -78,5 +84,5 @@ export function withBusyMachines(plan: Plan): Plan {
     const how = { node: chance.pick(["hub", "shards", "edge"] as const), late: chance.pick([100, 2_000]) };
     return [{ at: Math.max(0, at - chance.between(0, 2_000)), kind: "busy", region, ...how, for: 2_500 }];
   });
-  return { ...plan, holdsClocks: true, steps: inOrder([...plan.steps, ...busy]) };
+  return { ...plan, holdsClocks: true, staysInTimers: chance.is(0.5), steps: inOrder([...plan.steps, ...busy]) };
 }

@@ -1,7 +1,7 @@
 // The clock of one Durable Object or one edge, by the rule of a deployed workerd: a reading never passes the due time of
 // the earliest pending timer. A timer is pending until its callback and that callback's microtasks have run, and a new
 // one counts from the reading. Timers fire in order, one in each turn. On a busy machine they are late, while messages
-// still arrive. The production code's `Timers` and `RequestClock` run on top of this.
+// still arrive. The production code's `objectTimers` and `RequestClock` run on top of this.
 
 import type { RequestClockPorts } from "../../config/runtime/time/request-clock.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";

@@ -206,6 +206,8 @@ export interface Plan extends OriginPlan {
   readonly sameForAll?: boolean | undefined;
   /** Whether pending timers hold clocks back, as on the platform (held-clock.ts). */
   readonly holdsClocks?: boolean;
+  /** Whether `nextEvent` is only a microtask, as a later runtime may make it. It needs `holdsClocks`. */
+  readonly staysInTimers?: boolean;
   /**
    * Whether idle hubs are evicted; in half of the runs if absent. The others stand for hubs that traffic keeps awake.
    * Both are needed, because a new instance can hide a fault in what the last one remembered.
