@@ -89,9 +89,22 @@ export interface ProbedClock {
   readonly passedMillis: number;
 }
 
+/** How a body without a length ended for its reader: with an error, or as if it were whole. */
+export type BodyEnd = "broke-off" | "ended";
+
+/** How two bodies that broke off in a Durable Object ended at the edge. */
+export interface ProbedBodies {
+  /** A stream that the object made itself. */
+  readonly made: BodyEnd;
+  /** Another object's stream, which the object forwarded unread. */
+  readonly forwarded: BodyEnd;
+}
+
 export interface ProbeResults {
   /** Several samples of how an object's clock behaves when a timer is late. */
   readonly clock: ProbedClock[] | ProbeError;
+  /** Absent if the Worker or one of the probe's objects runs a release up to 0.24.0. */
+  readonly brokenBodies?: ProbedBodies | ProbeError | undefined;
   /** The longest chain of nested calls that the platform allowed. The calling Worker counts as the first link. */
   readonly chain: ProbedCalls | ProbeError;
   /** How many consecutive round trips two objects could make. */

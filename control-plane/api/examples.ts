@@ -308,6 +308,7 @@ export const EXAMPLES = {
     roundTrips: { reached: 7, error: "Subrequest depth limit exceeded." },
     callsAtOnce: 8,
     clock: [{ inTimerMillis: 1, afterTimerMillis: 52, passedMillis: 53 }],
+    brokenBodies: { made: "broke-off", forwarded: "broke-off" },
     fetchMillis: [41, 42, 42, 43, 44, 44, 45, 47],
     urls: [{ replies: [{ status: 200, fields: { etag: '"7"' } }, { fault: "no response in time" }] }],
   },

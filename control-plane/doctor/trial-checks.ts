@@ -8,9 +8,9 @@ import { type CheckResult, skipped } from "./check-result.ts";
 export const checkTrial = ({ site }: Trial): CheckResult =>
   skipped("trial", `${site} is a trial, so this machine and a zone's settings were not checked`);
 
-/** Whether a result concerns undocumented behaviour of Cloudflare: connection limits, regions' locations or clocks. */
+/** Whether a result concerns undocumented behaviour of Cloudflare, such as connection limits, locations or clocks. */
 export const isOpenQuestion = ({ check }: CheckResult): boolean =>
-  /^(?:connections to |region |places$|clocks|late timers$)/.test(check);
+  /^(?:connections to |region |places$|clocks|late timers$|broken bodies$)/.test(check);
 
 const accountOf = (url: string): string | undefined => /^https:\/\/[\w-]+\.([\w-]+)\.workers\.dev$/.exec(url)?.[1];
 

@@ -1,7 +1,8 @@
-// Probes a Durable Object's clock for `meridian doctor`. Meridian relies on two things when a timer is late: the event
-// after the timer's callback has the true time, and so has a reading after an overdue timer was cleared
-// (config/runtime/time/timers.ts, config/runtime/time/request-clock.ts). A computation makes two timers late, and calls
-// to another object then show how much time has really passed. This file only measures, and evaluates nothing.
+// Probes a Durable Object's clock for `meridian doctor`. Meridian relies on two things when a timer is late
+// (config/runtime/time/request-clock.ts). A cleared timer holds no clock, which complete purges need. And `nextEvent`
+// leaves the timer's event, so that a late timer's work has the true time. One reading tests both, and stays behind if
+// either fails. A computation makes two timers late, and calls to another object then show how much time has really
+// passed. This file only measures, and evaluates nothing.
 
 import { keepBusy } from "../../config/rpc/node-info.worker.ts";
 import type { ProbedClock } from "../../config/rpc/probes.ts";

@@ -77,6 +77,7 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
     {},
     {
       "late timers": /^ok: hold an object's clock back, and it catches up/,
+      "broken bodies": /^ok: a body that breaks off in an object also breaks off at the edge/,
       "clocks of edges": /^warning: could not be settled, because no two isolates/,
       "cache API": /^ok: keeps what an edge caches .* sees an overwrite at once/,
       "call depth": /^ok: a chain ends after 16 invocations, and depth adds up between objects: 7 round trips/,

@@ -44,6 +44,7 @@ function resultsOf({
   const probes: Probes = {
     acceptEncoding: { field: "br, gzip", client: "identity" },
     clock: trials([52, 53]),
+    brokenBodies: { made: "broke-off", forwarded: "broke-off" },
     chain: { reached: 16, error: TOO_DEEP },
     roundTrips: { reached: 7, error: TOO_DEEP },
     callsAtOnce: 8,
@@ -84,6 +85,10 @@ test.each<[Seen, string]>([
   [{ clock: trials([1, 2]) }, "warning late timers: could not be settled, because the clock did not show"],
   [{ clock: undefined }, "warning late timers: could not be settled, because the CDN has no such probe"],
   [{ clock: { fault: "a probe has no path /clock" } }, "warning late timers: could not be settled, because a probe"],
+  [{ brokenBodies: { made: "ended", forwarded: "broke-off" } }, "problem broken bodies: a body that breaks off in an"],
+  [{ brokenBodies: { made: "broke-off", forwarded: "ended" } }, "problem broken bodies: a body that breaks off while"],
+  [{ brokenBodies: undefined }, "warning broken bodies: could not be settled, because the CDN has no such probe"],
+  [{ brokenBodies: { fault: "the time is up" } }, "warning broken bodies: could not be settled, because a probe"],
   [{ chain: { reached: 15, error: TOO_DEEP } }, "warning call depth: a chain ends after 15"],
   [{ chain: { reached: 9, error: "Network connection lost." } }, "warning call depth: could not be settled"],
   [{ roundTrips: { fault: "the time is up" } }, "warning call depth: could not be settled"],
