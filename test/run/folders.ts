@@ -23,6 +23,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "config/runtime/metrics/": scenarios("alerts traces"),
   "config/runtime/stored/": scenarios("migrations upgrade restart"),
   "config/runtime/telemetry/": scenarios("traces"),
+  "config/runtime/time/": [...scenarios("guides rollout upgrade"), ...platform("scenarios clock late-timers")],
   "config/runtime/geo/": scenarios("places local/data-centres"),
 
   "control-plane/": [...scenarios("control-plane"), "platform/scenarios"],
@@ -48,7 +49,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "control-plane/doctor/": [
     ...scenarios("local/doctor local/doctor-site"),
-    ...platform("doctor doctor-trial origin-times"),
+    ...platform("doctor doctor-trial late-timers origin-times"),
   ],
   "control-plane/hub/": [
     ...scenarios("hub complete durability idle"),
@@ -154,7 +155,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "cost/ways",
     "sim/exhaustive",
   ],
-  "edge/shard/encoding/": ["scenario/compression", "cost/ways", ...platform("coders compression")],
+  "edge/shard/encoding/": ["scenario/compression", "cost/ways", ...platform("coders compression origin-encodings")],
   "edge/shard/segments/": ["scenario/large-objects", "platform/downloads"],
   "edge/shard/disk-cache/": [...scenarios("restart upgrade evictions"), "cost/earlier-rows"],
   "edge/sharing/": [
@@ -189,6 +190,6 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "test/bench/log/": [...below("bench/log", "log wait"), "bench/pages/pages"],
   "test/bench/pages/": ["bench/pages/pages"],
   "test/differential/": ["differential/checks"],
-  "test/platform/fixture/": ["platform/rules"],
+  "test/platform/fixture/": ["platform/autogates", "platform/rules"],
   "wrangler.toml": ["scenario/wrangler-dev", "package/wrangler-file"],
 };

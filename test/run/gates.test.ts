@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { filePaths, ROOT } from "../tidy/source-tree.ts";
 import config from "../vitest.config.ts";
-import { FOR_EACH_CHANGE, GATES, MUTANT_TESTS, slowFilesOf } from "./gates.ts";
+import { FOR_EACH_CHANGE, GATES, MUTANT_TESTS, REPEATED_TESTS, slowFilesOf } from "./gates.ts";
 import { kindOf, QUICK_KINDS, requestedKinds, UNIT_KINDS } from "./kinds.ts";
 import { filesByLane } from "./lanes.node.ts";
 import { SLOW_UNITS } from "./slow-units.ts";
@@ -24,6 +24,16 @@ test("every test file runs in exactly one gate", () => {
 test("every listed file exists", () => {
   expect([...FOR_EACH_CHANGE, ...MUTANT_TESTS, ...SLOW_UNITS].filter((path) => !tests.includes(path))).toEqual([]);
 });
+
+test.each(Object.entries(REPEATED_TESTS))(
+  "CI repeats every file of the list %s, and checks the autogates",
+  (name, listed) => {
+    const run = filesByLane(listed.filter((path) => tests.includes(path))).flatMap(({ files }) => files);
+    expect(run).toEqual(listed);
+    expect(run).toContain("test/platform/autogates.test.ts");
+    expect(readFileSync(`${ROOT}.ci/run`, "utf8")).toContain(`npm run test:rest -- ${name}\n`);
+  },
+);
 
 test("no proof sets a timeout, because the other lane can take nearly all processor time", () => {
   // An option, a test's last argument, or a wait that has a default timeout.

@@ -1,5 +1,5 @@
 // The two gates of CI. `.ci/run` guards each change, and `.ci/run release` runs all other tests. Those take long and
-// seldom fail. Invariant: every test file is in exactly one gate.
+// seldom fail. Invariant: every test file is in exactly one gate. Both gates then repeat a few on other runtimes.
 
 import { type Kind, kindOf, QUICK_KINDS, SLOW_PARTS } from "./kinds.ts";
 
@@ -28,6 +28,31 @@ export const FOR_EACH_CHANGE: readonly string[] = [
   "test/sites/next.test.ts",
   "test/sites/wordpress-alone.test.ts",
 ];
+
+const CLOCK_TESTS = [
+  "test/platform/autogates.test.ts",
+  "test/platform/clock.test.ts",
+  "test/platform/late-timers.test.ts",
+  "test/platform/local-clock.test.ts",
+];
+
+/** The files that `.ci/run` repeats with workerd's autogates or with its newest release, by their name for `test:rest`. */
+export const REPEATED_TESTS: Readonly<Record<string, readonly string[]>> = {
+  clock: CLOCK_TESTS,
+  // These depend most on workerd's timers, streams and zlib. `downloads`, `memory` and `store` would take too long.
+  runtime: [
+    ...CLOCK_TESTS,
+    "test/platform/coders.test.ts",
+    "test/platform/compression.test.ts",
+    "test/platform/own-code.test.ts",
+    "test/platform/scenarios.test.ts",
+    "test/scenario/abandoned.test.ts",
+    "test/scenario/large-objects.test.ts",
+    "test/scenario/origin-failures.test.ts",
+    "test/scenario/own-code.test.ts",
+  ],
+  compatibility: ["test/platform/autogates.test.ts", "test/platform/scenarios.test.ts"],
+};
 
 function gateOf(path: string, kind: Kind): Gate {
   const isRare = MUTANT_TESTS.includes(path) || KINDS_FOR_RELEASES.includes(kind);
