@@ -23,7 +23,9 @@ function serveSite({ url, method, headers }: IncomingMessage, response: ServerRe
   const body = isPage ? '<link rel="stylesheet" href="/style.css">' : "p {}".repeat(20);
   const type = isPage ? "text/html" : "text/css";
   const responseHeaders = { "content-type": type, "cache-control": "max-age=60", etag: '"1"', "cache-tag": "home" };
-  const isBurst = method === "HEAD" && headers["accept-encoding"] === undefined;
+  // The script sends a burst without Accept-Encoding, which the platform then sets. The command line's own HEAD has one.
+  const sent = platform.fetched.findLast((fetched) => fetched.method === "HEAD")?.headers;
+  const isBurst = method === "HEAD" && headers["accept-encoding"] !== "identity" && !sent?.["accept-encoding"];
   setTimeout(
     () => response.writeHead(200, { ...responseHeaders, "content-length": body.length }).end(body),
     isBurst ? HEAD_MILLIS : 0,

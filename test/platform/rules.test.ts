@@ -24,7 +24,9 @@ for (const status of [200, 206])
   site.serve(`/${status}`, (_, response) =>
     response.writeHead(status, { "content-encoding": "gzip", "content-length": PACKED.length }).end(PACKED),
   );
-site.serve("/asked", ({ headers }, response) => response.writeHead(200, { asked: headers["accept-encoding"] }).end());
+site.serve("/requested", ({ headers }, response) =>
+  response.writeHead(200, { requested: headers["accept-encoding"] }).end(),
+);
 
 const get = (path: string) => site.platform.fetch(path, { headers: { "accept-encoding": "deflate" } });
 const textOf = async (path: string) => (await get(path)).text;
@@ -42,15 +44,15 @@ async function isSecondFetchCached(init = {}): Promise<boolean> {
 /** What the origin is asked for if the script accepts no encoding, and what the script then sees of a body in gzip. */
 async function withoutEncodings(): Promise<unknown> {
   const plain = { "accept-encoding": "identity" };
-  const asked = [];
+  const requested = [];
   for (const origin of [ORIGIN, "http://origin.example.com"])
     for (const headers of [plain, { ...plain, range: "bytes=0-0" }])
-      asked.push((await headersOf(`${origin}/asked`, { headers })).asked);
+      requested.push((await headersOf(`${origin}/requested`, { headers })).requested);
   const arrivalOf = async (status: number) => {
     const headers = await headersOf(`http://origin.example.com/${status}`, { headers: plain });
     return [headers["content-encoding"], "content-length" in headers];
   };
-  return { asked, whole: await arrivalOf(200), part: await arrivalOf(206) };
+  return { requested, whole: await arrivalOf(200), part: await arrivalOf(206) };
 }
 
 let objects = 0;
@@ -120,8 +122,8 @@ const OBSERVED: Record<keyof Rules, readonly [observe: () => Promise<unknown>, o
   ],
   originEncodings: [
     withoutEncodings,
-    { asked: ["gzip, br", "identity", "gzip", "gzip"], whole: [undefined, false], part: ["gzip", true] },
-    { asked: Array(4).fill("identity"), whole: ["gzip", true], part: ["gzip", true] },
+    { requested: ["gzip, br", "identity", "gzip", "gzip"], whole: [undefined, false], part: ["gzip", true] },
+    { requested: Array(4).fill("identity"), whole: ["gzip", true], part: ["gzip", true] },
   ],
   compression: [
     async () => {
