@@ -70,6 +70,23 @@ test("a monitor that starts the hubs every 20 seconds does not postpone the repa
   expect(await purgesInAsia()).toBe(1);
 });
 
+test.each([
+  ["stay awake", 2_000],
+  ["are evicted between requests", 30_000],
+])("hubs that %s make up for a lost alarm, and then rest", async (_, pause) => {
+  const { site, platform, missPurge, rejoin, purgesInAsia, count } = await quietSite(NO_HEARTBEAT);
+  const hubs = ["hub:weur", "hub:enam"];
+  await missPurge();
+  await site.pass(150_000);
+  for (const hub of hubs) platform.loseAlarm(hub);
+  rejoin();
+  for (const end = site.time.now + REPAIRED_WITHIN + 10_000 + pause; site.time.now < end; await site.pass(pause))
+    await site.until(Promise.all(hubs.map((hub) => platform.beginLook(hub, "/state"))));
+  expect(await purgesInAsia()).toBe(1);
+  await site.pass(2 * MINUTE);
+  expect(await count("alarm", HOUR)).toBe(0);
+});
+
 test("a deployment during an outage ends neither the repair nor the heartbeat", async () => {
   const { site, missPurge, rejoin, purgesInAsia, deploy, count } = await quietSite();
   await missPurge();

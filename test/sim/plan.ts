@@ -151,6 +151,10 @@ export type Step = { readonly at: number } & (
   | { readonly kind: "expect-purges"; readonly region: RegionId }
   /** A monitor reads the state of the region's hub. */
   | { readonly kind: "read-state"; readonly region: RegionId }
+  /** The alarm that the hub has set never fires. */
+  | { readonly kind: "lose-alarm"; readonly region: RegionId }
+  /** Each alarm that the hub sets from now on fires `late` milliseconds late. */
+  | { readonly kind: "delay-alarms"; readonly region: RegionId; readonly late: number }
   /** The origin refuses connections. */
   | { readonly kind: "origin-fails"; readonly for: number }
   /** One server of an origin with replicas refuses reads. */

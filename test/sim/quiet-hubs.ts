@@ -1,6 +1,7 @@
 // Runs without visitors, in which the platform evicts the hubs between their alarms. Only those alarms can then repair a
 // region, and only the hubs themselves can end them.
 
+import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import type { Chance } from "./chance.ts";
 import type { Plan, Step } from "./plan.ts";
@@ -12,17 +13,43 @@ const REGIONS = [FAR, NEAR, AWAY] as const;
 /** A region that returns has its purges within a minute, counted from the end of the last attempt that missed it. */
 const REPAIRED_WITHIN_MILLIS = 60_000 + HUB_LIMITS.peerTimeoutMillis;
 
+/** A request does the work of an alarm that is this late. */
+const OVERDUE_MILLIS = 10_000;
+
+/** What the platform does to the alarms of a hub, and by how much that may delay a repair. */
+interface AlarmFault {
+  readonly delays: number;
+  readonly stepsAt: (region: RegionId) => Step[];
+}
+
+/** An alarm that is lost before `returnsAt`, or alarms that are all late. A monitor calls every `pause`, if there is one. */
+function alarmFault(chance: Chance, returnsAt: number, pause: number | undefined): AlarmFault {
+  if (chance.is(0.3)) return { delays: 0, stepsAt: () => [] };
+  const nextRequest = OVERDUE_MILLIS + (pause ?? Number.POSITIVE_INFINITY);
+  if (pause !== undefined && chance.is(0.6)) {
+    const at = chance.between(BEGINS + 5_000, returnsAt);
+    return { delays: nextRequest, stepsAt: (region) => [{ at, kind: "lose-alarm", region }] };
+  }
+  const late = chance.pick([5_000, 40_000, 70_000]);
+  return {
+    delays: Math.min(late, nextRequest),
+    stepsAt: (region) => [{ at: BEGINS, kind: "delay-alarms", region, late }],
+  };
+}
+
 /**
  * The family `quiet-repairs`: a region misses a purge, and returns when the pauses between repairs have become long.
- * Meanwhile a deployment may restart the other hubs, and a monitor may start them again and again.
+ * Meanwhile a deployment may restart the other hubs, and a monitor may start them again and again. The platform may lose
+ * or delay their alarms.
  */
 export function quietRepairs(chance: Chance): Partial<Plan> {
   const returnsAt = BEGINS + chance.between(60_000, 200_000);
-  const repairedAt = returnsAt + REPAIRED_WITHIN_MILLIS;
   const deployedAt = chance.between(BEGINS + 5_000, returnsAt);
   const pause = chance.between(12_000, 25_000);
-  const readings = Array.from({ length: Math.floor(repairedAt / pause) }, (_, index) => (index + 1) * pause);
   const [isDeployed, isMonitored] = [chance.is(0.5), chance.is(0.5)];
+  const fault = alarmFault(chance, returnsAt, isMonitored ? pause : undefined);
+  const repairedAt = returnsAt + REPAIRED_WITHIN_MILLIS + fault.delays;
+  const readings = Array.from({ length: Math.floor(repairedAt / pause) }, (_, index) => (index + 1) * pause);
   return {
     regions: REGIONS.map((region) => regionOf(region, 1, chance)),
     evictsHubs: true,
@@ -30,6 +57,7 @@ export function quietRepairs(chance: Chance): Partial<Plan> {
     steps: inOrder([
       ...[FAR, NEAR].flatMap((region): Step[] => [
         requestAt(3_000, region),
+        ...fault.stepsAt(region),
         ...(isDeployed ? [{ at: deployedAt, kind: "deploy-files", region, files: "b" } as const] : []),
         ...(isMonitored ? readings.map((at): Step => ({ at, kind: "read-state", region })) : []),
       ]),
