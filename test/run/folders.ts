@@ -72,6 +72,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/local/": [
     ...scenarios("local/busy-edge local/check-origins local/data-centres local/door local/held-ports local/launcher"),
     ...scenarios("local/link local/silent-edge local/stalled-regions local/up hostile-requests upgrade wrangler-dev"),
+    "scenario/uploads",
     "package/edits",
   ],
   "control-plane/local/bundle/": OWN_CODE,
@@ -122,13 +123,13 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "edge/observe/": [...scenarios("traces top-cookies screen-totals"), "cost/current"],
   "edge/own-code/": [
-    ...scenarios("own-code own-habits earlier-workers"),
+    ...scenarios("own-code own-habits earlier-workers uploads"),
     ...platform("own-code own-habits"),
     "package/examples",
   ],
   "edge/regions/": scenarios("places drain residency"),
   "edge/request/": [
-    ...scenarios("one-cdn hostile-requests"),
+    ...scenarios("one-cdn hostile-requests uploads"),
     "platform/plain-http",
     "cost/changed-keys",
     ...sites("graphql sveltekit"),
@@ -171,7 +172,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/tier/": [...scenarios("deploys one-cdn overload"), "platform/scenarios", "sim/simulate", "cost/frequent-edits"],
   "edge/trial/": ["scenario/public-shop", "package/trial"],
   "edge/upstream/": [
-    ...scenarios("direct failover origin-failures"),
+    ...scenarios("direct failover origin-failures uploads"),
     ...platform("purges plain-http slow-objects"),
     "sites/postgres",
     "cost/slow-objects",
@@ -179,7 +180,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/version/": [...scenarios("rollout long-lease"), "cost/deployed-residency"],
 
   "origin/": [
-    ...scenarios("failover healthy-origin host-names origin-failures own-code"),
+    ...scenarios("failover healthy-origin host-names origin-failures own-code uploads"),
     ...platform("connections loop plain-http"),
     "cost/fallback",
     "cost/overloaded-origin",

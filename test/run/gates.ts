@@ -50,6 +50,7 @@ export const REPEATED_TESTS: Readonly<Record<string, readonly string[]>> = {
     "test/scenario/large-objects.test.ts",
     "test/scenario/origin-failures.test.ts",
     "test/scenario/own-code.test.ts",
+    "test/scenario/uploads.test.ts",
   ],
   compatibility: ["test/platform/autogates.test.ts", "test/platform/scenarios.test.ts"],
 };
