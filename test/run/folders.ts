@@ -79,7 +79,12 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/local/own-code/": OWN_CODE,
   "control-plane/local/watch/": ["scenario/local/up", "package/edits"],
   "control-plane/membership/": [...scenarios("hub drain"), "sim/gossip-scale"],
-  "control-plane/meter/": [...scenarios("control-plane top-cookies idle evictions"), "cost/current", "cost/counts"],
+  "control-plane/meter/": [
+    ...scenarios("control-plane top-cookies idle evictions"),
+    "cost/current",
+    "cost/counts",
+    "cost/tail",
+  ],
   "control-plane/monitoring/": scenarios("alerts"),
   "control-plane/operations/": scenarios("local/tokens one-cdn rollout"),
   "control-plane/package/": ["scenario/own-node", "package/install"],
