@@ -60,6 +60,20 @@ test("a deployment with a residency empties the excluded regions without a visit
   expect(pagesIn("enam", "weur", "apac")).toEqual([0, PAGES, 0]);
 });
 
+test("an edge of the deployment before gets its pages, but leaves none in an excluded region", async () => {
+  const { site, platform, deploy, check, pagesIn } = await siteWithShards();
+  const [edge, env] = [site.edge("NRT", 0), platform.env("NRT", FREE, "edge")];
+  deploy(RESIDENT);
+  expect(await check()).toBe("same");
+  const old = { ...edge, script: { serve: (request, _, ...rest) => edge.script.serve(request, env, ...rest) } };
+  for (let visit = 0; visit < 4; visit++) {
+    const response = await site.until(platform.serve(old, "page/1"));
+    expect([response.status, await response.text()]).toEqual([200, "/page/1"]);
+  }
+  await site.pass(60_000);
+  expect(pagesIn("enam", "apac")).toEqual([0, 0]);
+});
+
 test.each(["hub", "shard"])("that also holds over an applied version if each %s restarts late", async (late) => {
   const { platform, fillDisks, apply, deploy, check, pagesIn } = await siteWithShards();
   await apply([{ name: "news", origin: "site", match: { paths: ["/news/*"] } }, ...OPEN]);
