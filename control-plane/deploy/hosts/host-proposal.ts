@@ -19,7 +19,7 @@ import {
 } from "../../../config/deployment/public-routes.ts";
 import { whyNoControlHost } from "../../../config/schema/rules.ts";
 import type { Config } from "../../../config/schema/schema.ts";
-import type { AccountHosts, Attachment } from "../account/attachments.ts";
+import { type AccountHosts, type Attachment, LOGIN_ENDS } from "../account/attachments.ts";
 import { borrowedOrigin } from "../checks/host-checks.ts";
 import { describeOpenHosts } from "../checks/open-hosts.ts";
 
@@ -180,12 +180,13 @@ function describeSite(
     state === "absent"
       ? `is a new name for the site. ${whoCreates(hosts, host)}`
       : "sends ALL its visitors to Meridian from now on. Its DNS record stays as it is.";
-  const rivals = rivalsOn(hosts, host, settings).map((rival) => {
+  const rivals = rivalsOn(hosts, host, settings).flatMap((rival) => {
     if (rival.kind === "domain")
       return `Meridian goes in front of ${ownerOf(rival)}, which has this host as a custom domain.`;
     // Cloudflare's documents, "Routes": the most specific pattern wins, and any route precedes a custom domain.
     if (state === "absent" || hostPattern(rival) === host) return `${rival.pattern} stays with ${ownerOf(rival)}.`;
-    return `${rival.pattern} belongs to ${ownerOf(rival)}, which may then no longer get this host's requests.`;
+    const loss = `${rival.pattern} belongs to ${ownerOf(rival)}, which may then no longer get this host's requests.`;
+    return rival.worker === undefined ? loss : [loss, LOGIN_ENDS];
   });
   const doubt = state === "unknown" ? ["That record must be proxied, which could not be checked."] : [];
   if (state === "absent" && !hosts.lookedUp.includes(host))

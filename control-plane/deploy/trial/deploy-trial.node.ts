@@ -6,7 +6,7 @@ import * as z from "zod";
 import { environmentOption, type PlatformSettings, sectionOf } from "../../../config/deployment/platform-settings.ts";
 import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import { unsetVariables } from "../../input/shell-variables.node.ts";
-import { makeStateFolder } from "../../package/locations.node.ts";
+import { CONFIG_NAME, makeStateFolder } from "../../package/locations.node.ts";
 import { type Account, LOG_IN, openAccount } from "../account/account.node.ts";
 import {
   existingTemporaryAccount,
@@ -18,7 +18,7 @@ import { checkTrialHosts } from "../arrival/check-trial.node.ts";
 import type { DeployOutcome } from "../publish/publish.node.ts";
 import { trialInput } from "./configuration.ts";
 import { deleteTrial, describeDoubt, describeSpared, findTrial, type Inventory } from "./inventory.node.ts";
-import { obstacles } from "./obstacles.ts";
+import { hasUnreachableOrigin, obstacles } from "./obstacles.ts";
 import { writeRecord } from "./record.node.ts";
 import { deployQuestion, describeNextSteps, describeSiblings, describeTrial, TEMPORARY_NOTES } from "./text.node.ts";
 import { type TrialUpload, uploadTrial } from "./upload-trial.node.ts";
@@ -47,6 +47,7 @@ interface AgreedTrial extends TrialUpload {
 const NO_SUBDOMAIN = 10007;
 const NEEDS_NAME = "The account has no workers.dev name yet. wrangler asks for one, if its output goes to a terminal.";
 const STAGING = "Staging has its own host, secrets and bindings:  npx meridian deploy --env staging";
+const PUBLIC_ORIGIN = `A trial runs at Cloudflare. Write your server's public URL into ${CONFIG_NAME}, and repeat the command.`;
 const WITHOUT_LOGIN = "Or without a login (experimental):  npx meridian deploy --temporary";
 
 export async function deployTrial(wanted: WantedTrial, dialogue: TrialDialogue): Promise<DeployOutcome> {
@@ -62,7 +63,8 @@ export async function deployTrial(wanted: WantedTrial, dialogue: TrialDialogue):
       "usage",
     );
   const errors = obstacles(config, settings).map((cause) => `error: ${cause}`);
-  if (errors.length > 0) return stop([...errors, STAGING, "Nothing was deployed."], "usage");
+  const advice = hasUnreachableOrigin(config, settings) ? PUBLIC_ORIGIN : STAGING;
+  if (errors.length > 0) return stop([...errors, advice, "Nothing was deployed."], "usage");
   const trial = await agree(wanted, dialogue);
   if (!("account" in trial)) return stop([...trial, "Nothing was deployed."]);
 

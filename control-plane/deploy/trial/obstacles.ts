@@ -27,12 +27,24 @@ export function obstacles(config: Config, settings: PlatformSettings): string[] 
   ];
 }
 
+/** Whether Cloudflare cannot reach an origin's address, such as a loopback one. That prevents staging too. */
+export const hasUnreachableOrigin = (config: Config, settings: PlatformSettings): boolean =>
+  Object.entries(config.origins).some(
+    ([name, origin]) =>
+      originKind(name, settings) === "server" && !isExampleOrigin(origin) && addressErrors(name, origin).length > 0,
+  );
+
+const addressErrors = (name: string, origin: Origin): string[] =>
+  originConfigErrors(name, { ...origin, host: undefined }, "server", ON_WORKERS_DEV).map(
+    ({ path, detail }) => `${path} ${detail}`,
+  );
+
 function ofOrigin(name: string, origin: Origin, settings: PlatformSettings): string[] {
   const kind = originKind(name, settings);
   if (kind === "worker" || isExampleOrigin(origin)) return [];
   if (kind !== "server") return [lacks(`origins.${name}`, `the binding ${originBinding(name)}`)];
-  const errors = originConfigErrors(name, { ...origin, host: undefined }, kind, ON_WORKERS_DEV);
-  if (errors.length > 0) return errors.map(({ path, detail }) => `${path} ${detail}`);
+  const errors = addressErrors(name, origin);
+  if (errors.length > 0) return errors;
   const isSendable = [undefined, "client", new URL(origin.url).host].includes(origin.host?.toLowerCase());
   return isSendable ? [] : [lacks(`origins.${name}.host`, `the zone of ${origin.host}`)];
 }

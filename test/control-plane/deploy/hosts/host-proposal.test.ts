@@ -126,6 +126,7 @@ describe("a proposal", () => {
   });
 
   test.each<[string, Situation]>([
+    ["If that Worker asks for a login, the login ends there", { attachments: [ofBlog("*example.com/*")] }],
     ["the Worker blog, which may then no longer get this host's requests", { attachments: [ofBlog("*example.com/*")] }],
     [`${SITE}/blog/* stays with the Worker blog`, { attachments: [ofBlog(`${SITE}/blog/*`)] }],
     ["in front of the Worker blog", { attachments: [ofBlog(SITE)] }],
