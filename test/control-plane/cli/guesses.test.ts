@@ -51,6 +51,12 @@ it("each guess is refused with its hint, and with no suggestion by spelling", as
   }
 });
 
+it.each(["https://shop.example/", "shop.example", "/about/"])("latency %s names --url", async (word) => {
+  const error = await usageError(["latency", word]);
+  expect(error).toContain("npx meridian latency --url ");
+  expect(error).not.toContain("Did you mean");
+});
+
 /** These are only parsed: they would start servers, write files, read the project's configuration or call Cloudflare. */
 const NOT_RUN = /^(?:up|init|deploy|wrangler|doctor|latency|config (?:apply|diff))\b|--help|--version/;
 

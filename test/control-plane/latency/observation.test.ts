@@ -72,3 +72,29 @@ it("reads a response's head, with lines of one name joined", () => {
   });
   expect(observe(200, {})).toEqual({ status: 200, outcome: { kind: "unknown" }, timings: {} });
 });
+
+describe("the times of a response whose origin sends Server-Timing", () => {
+  const timingsOf = (cacheStatus: string | undefined, header: string) =>
+    observe(200, { "cache-status": cacheStatus, "server-timing": header }).timings;
+
+  it.each(["meridian-shard;hit", "meridian-shield;fwd=stale;fwd-status=304"])(
+    "omit the stored ones for %s",
+    (status) => {
+      expect(timingsOf(status, "db;dur=40, edge;dur=9, origin;dur=300, edge;dur=1, shard;dur=2")).toEqual({
+        edge: 1,
+        shard: 2,
+      });
+    },
+  );
+
+  it("keep the origin's for a miss and a direct probe", () => {
+    const miss = timingsOf("meridian-shard;fwd=uri-miss", "db;dur=40, origin;dur=900, edge;dur=1, origin;dur=55");
+    expect(miss).toEqual({ db: 40, edge: 1, origin: 55 });
+    expect(timingsOf(undefined, "db;dur=40, edge;dur=3")).toEqual({ db: 40, edge: 3 });
+  });
+
+  it("have Meridian's, however many the origin sends", () => {
+    const many = Array.from({ length: 20 }, (_, index) => `step${index};dur=1`).join(", ");
+    expect(timingsOf("meridian-shard;fwd=uri-miss", `${many}, edge;dur=2`)).toMatchObject({ edge: 2 });
+  });
+});

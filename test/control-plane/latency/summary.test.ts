@@ -134,6 +134,25 @@ describe("notes", () => {
   ])("name %s", (_name, results, changes, words) => {
     expect(notesOn(reportOf(results, changes)).join("\n")).toContain(words);
   });
+
+  it.each([
+    [400, resultOf(1, hit), true],
+    [301, resultOf(1, hit), true],
+    [502, resultOf(1, hit), false],
+    [400, failed, false],
+  ])("blame meridian-probe only if it alone explains the cold probes' %i", (status, warm, expected) => {
+    const cold = { kind: "failed", reason: `status ${status}`, status } as const;
+    expect(
+      notesOn(
+        reportOf([
+          ["cold", cold],
+          ["warm", warm],
+        ]),
+      )
+        .join()
+        .includes("meridian-probe"),
+    ).toBe(expected);
+  });
 });
 
 it("distinguishes complete, partial and failed measurements", () => {
