@@ -61,3 +61,15 @@ it("names the region to which a bucket redirects", async () => {
   const results = checkOrigins(await originInfo({ media: originSchema.parse({ url, s3 }) }));
   expect(JSON.stringify(results)).toContain("the bucket redirects to the region eu-west-1");
 });
+
+it("says that it has not tried a bucket's key, and how to try it", async () => {
+  const { url } = await siteWith({});
+  const s3 = { region: "us-east-1", accessKeyId: "KEY_ID", secretAccessKey: "KEY" };
+  expect(checkOrigins(await originInfo({ media: originSchema.parse({ url, s3 }) }))).toContainEqual(
+    expect.objectContaining({
+      check: "origin media key",
+      skipped: true,
+      detail: expect.stringMatching(/not tried.*403/),
+    }),
+  );
+});
