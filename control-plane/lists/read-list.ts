@@ -16,4 +16,4 @@ export const readList = (text: string, options: ListOptions = {}): ReadList => r
  * `urlsOf`).
  */
 export const readUrls = (text: string, options: Pick<ListOptions, "site"> = {}): ReadList =>
-  urlsOf(readList(text, options));
+  urlsOf(readList(text, { ...options, isForRequests: true }));

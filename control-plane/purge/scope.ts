@@ -52,12 +52,16 @@ export function parseUrlScope(text: string): ParsedScope {
   return { kind: "scope", scope: { kind: "url", url: result.url } };
 }
 
-/** The error message for a URL that looks like a pattern, such as `/app*`; undefined for any other. */
-export function whyPattern(url: string): string | undefined {
+/**
+ * The error message for a URL that looks like a pattern, such as `/app*`; undefined for any other.
+ * By default, it advises purging a prefix.
+ */
+export function whyPattern(url: string, advice?: string): string | undefined {
   const [path = "", query] = url.split("?", 2);
   if (!path.includes("*") && query !== "*") return undefined;
   const folder = path.slice(0, path.lastIndexOf("/", `${path}*`.indexOf("*")) + 1);
-  return `a URL names one page, and * is no pattern. Purge the prefix ${query === "*" ? path : folder}, or write %2A for a real asterisk`;
+  const instead = advice ?? `Purge the prefix ${query === "*" ? path : folder}`;
+  return `a URL names one page, and * is no pattern. ${instead}, or write %2A for a real asterisk`;
 }
 
 /**

@@ -432,3 +432,9 @@ describe("a list in any form", () => {
     expect(readWhole).toBeGreaterThan(150);
   });
 });
+
+test("a list of URLs to request gets no advice to purge", () => {
+  expect(readUrls(`${H}/*`)).toMatchObject({
+    why: "a URL names one page, and * is no pattern. List each URL, or write %2A for a real asterisk",
+  });
+});
