@@ -5,13 +5,14 @@
 
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
+import { CAMPAIGN_PARAMETERS } from "../../config/schema/campaign-parameters.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { readContentRange } from "../http/range.ts";
 import { decideStore } from "../http/store.ts";
 import { policyOf } from "../http/stored-response.ts";
 import { varyOf } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { CAMPAIGN_PARAMETERS, cacheKey } from "../request/cache-key.ts";
+import { cacheKey } from "../request/cache-key.ts";
 import { privateByCookies } from "../request/cookies.ts";
 import { withoutCredentials } from "../request/keyed-headers.ts";
 import { isSentByRoute, unlistedIn } from "../request/withheld.ts";

@@ -3,7 +3,7 @@
 // shows most often, and its largest size. Files have validators, and pages only if the log has a 304 for them.
 
 import { KiB } from "../../../config/runtime/units.ts";
-import { CAMPAIGN_PARAMETERS } from "../../../edge/request/cache-key.ts";
+import { CAMPAIGN_PARAMETERS } from "../../../config/schema/campaign-parameters.ts";
 import { anyOf } from "../../../edge/route/match-route.ts";
 import { type BrowserHeaders, navigationHeaders, subresourceHeaders } from "../../fixtures/browser-headers.ts";
 import type { Logged } from "./access-log.node.ts";

@@ -3,6 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { MISS_CHARACTERS } from "../../../config/runtime/metrics/miss.ts";
 import { epochMillis, MiB } from "../../../config/runtime/units.ts";
+import { CAMPAIGN_PARAMETERS } from "../../../config/schema/campaign-parameters.ts";
 import { withFramework } from "../../../config/schema/frameworks.ts";
 import { routeSchema } from "../../../config/schema/schema.ts";
 import { withSiteActions } from "../../../config/schema/site-actions.ts";
@@ -450,7 +451,19 @@ test("a query is dropped only if campaigns add it, and unique queries get no lif
   for (let count = 0; count < 25; count++) {
     for (const path of ["/app.js?v=", "/search?q=", "/?fbclid="]) await cdn.get(path + count, BROWSER);
   }
-  expect(linesOf(adviceOn(cdn))).toBe('key: { query: "except-campaigns" },');
+  expect(followed([ALL], printed(adviceOn(cdn)))).toEqual([
+    { ...ALL, key: { query: { except: CAMPAIGN_PARAMETERS } } },
+  ]);
+});
+
+test.each([
+  ["except-campaigns", CAMPAIGN_PARAMETERS],
+  [{ except: ["ref"] }, ["ref", "srsltid"]],
+])("visitors from Google get advice on a route with the query %j", async (query, except) => {
+  const route = { ...ALL, key: { query } };
+  const cdn = new TwoTiers([route], () => ({ headers: control("max-age=60") }));
+  for (let count = 0; count < 25; count++) await cdn.get(`/tea?srsltid=${count}`, BROWSER);
+  expect(followed([route], printed(adviceOn(cdn)))).toEqual([{ ...ALL, key: { query: { except } } }]);
 });
 
 test("a rarely requested private page gets advice only if somebody asks about it", async () => {

@@ -33,6 +33,7 @@ describe("the query follows the route's rules", () => {
     [{ only: [] }, "?a=1", ""],
     [{ except: ["utm_*", "gclid"] }, "?utm_source=a&gclid=b&gclid2=c&utm=d", "?gclid2=c&utm=d"],
     ["except-campaigns", "?utm_source=a&page=2&gclid=b&msclkid=c", "?page=2"],
+    ["except-campaigns", "?srsltid=a&gad_campaignid=2&gad_source=1", "?gad_campaignid=2&srsltid=a"],
     [{ except: ["utm_*"] }, "?utm%5Fsource=a&b=1", "?b=1"],
     [{ except: ["toString"] }, "?toString=1&b=1", "?b=1"],
   ] as const)("%j leaves of %s, sorted: %s", (query, given, left) => {
