@@ -159,7 +159,7 @@ function describeProblem({ problem, tokenGiven }: Extract<CommandFailure, { kind
       return [
         summary,
         tokenGiven
-          ? "Omit --token and MERIDIAN_TOKEN for the local run: its token is read from .meridian/token. Create another with: npx meridian token create"
+          ? "For a deployment, set MERIDIAN_TOKEN to a valid token, such as the admin token that deploy showed. For the local run, omit it and --token: the token is read from .meridian/token. Create another with: npx meridian token create"
           : "Give a token with --token or MERIDIAN_TOKEN. Locally it is read from .meridian/token, which npx meridian up creates.",
       ];
     case 403:

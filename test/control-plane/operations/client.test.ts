@@ -144,6 +144,7 @@ describe("a failure gives advice", () => {
     api.stop();
     const given = await call(refuse, "wrong");
     if (given.kind !== "failed") throw new Error("it should have failed");
+    expect(told(given.failure)).toContain("For a deployment, set MERIDIAN_TOKEN");
     expect(told(given.failure)).toContain("Create another with: npx meridian token create");
   });
 
