@@ -2,11 +2,12 @@
 // them. It reports only definite cases. Several routes often share one `actions` object, so a redirect or a rewrite
 // gets a warning only if it applies on none of them. A whole route that is hidden is an error (validate-routes.ts).
 
+import { remembered } from "../../runtime/memoized.ts";
 import { normalizePart } from "../../runtime/url/normal-url.ts";
 import { isSpared, sparedBy } from "../../runtime/url/spared-paths.ts";
 import type { Actions } from "../action-schema.ts";
 import { allCovered, methodsCovered, PatternIndex, patternCovers } from "../covering.ts";
-import { protectionsToKeep } from "../route-order.ts";
+import { hiddenByMove, named, protectionsToKeep } from "../route-order.ts";
 import { below, type Report } from "../rules.ts";
 import type { Config, Route } from "../schema.ts";
 import { layersOf } from "../site-actions.ts";
@@ -27,12 +28,12 @@ export function checkReach(config: Config, report: Report): void {
     for (const earlier of config.routes.slice(0, position).filter((one) => takesRequestsOf(one, route))) {
       for (const path of spelt.get(earlier) ?? []) taken.add(path, earlier.name);
     }
-    let remedy: string | undefined;
+    const remedies = new Map<string, string>();
     for (const [index, path] of (route.match.paths ?? []).entries()) {
       const earlier = taken.covering(normalizePart(path));
       if (earlier === undefined) continue;
       const detail = `${inline(path)} never gets here, because the earlier route ${earlier} matches it`;
-      remedy ??= `put this route first${protectionsToKeep(route, config.routes.slice(0, position))}, or remove the path`;
+      const remedy = remembered(remedies, earlier, () => remedyFor(route, earlier, config.routes.slice(0, position)));
       report(`${detail}; ${remedy}`, "routes", position, "match", "paths", index);
     }
     checkAliasedHosts(route, config, below(report, "routes", position, "match", "hosts"));
@@ -45,6 +46,19 @@ export function checkReach(config: Config, report: Report): void {
   }
   checkSiteRules(config, (reason, ...place) => report(`never applies, because ${reason}`, "actions", ...place));
   checkGrants(config, report);
+}
+
+/** Advice for a path of `route` that the earlier route named `taker` matches. No advised move hides a whole route. */
+function remedyFor(route: Route, taker: string, earlier: readonly Route[]): string {
+  const hidden = hiddenByMove(route, earlier);
+  if (hidden.some(({ name }) => name === taker))
+    return "decide which of the two routes should match it, and change the other's paths";
+  const move =
+    hidden.length === 0
+      ? "put this route first"
+      : `this route must come before that one and stay behind ${named(hidden)}`;
+  const passed = earlier.filter((other) => !hidden.includes(other));
+  return `${move}${protectionsToKeep(route, passed)}, or remove the path`;
 }
 
 /**
