@@ -31,7 +31,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/api/compat/": scenarios("compat"),
   "control-plane/api/prefetch/": scenarios("prefetch"),
   "control-plane/api/refill/": ["platform/refill", "sites/deployments"],
-  "control-plane/api/rollout/": scenarios("rollout region-shards"),
+  "control-plane/api/rollout/": [...scenarios("rollout region-shards"), "cost/canary", "cost/canary-verdicts"],
   "control-plane/chaos/": scenarios("local/chaos"),
   "control-plane/cli/": scenarios(
     "local/up local/closed-output local/unread-changes local/tokens one-cdn printed top-cookies",
@@ -60,7 +60,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "sim/quiet-hubs",
     "sim/endless-runs",
   ],
-  "control-plane/hub/rollout/": scenarios("rollout long-lease"),
+  "control-plane/hub/rollout/": [...scenarios("rollout long-lease"), "cost/canary", "cost/canary-verdicts"],
   "control-plane/init/": [
     "package/tutorial",
     "scenario/differential",

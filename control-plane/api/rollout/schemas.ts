@@ -4,7 +4,7 @@
 import * as z from "zod";
 import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 import { isPlain } from "../../../config/runtime/text/printable.ts";
-import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
+import { COUNTS_LATE, ROLLOUT_LIMITS, shortestCanary } from "../../hub/rollout/limits.ts";
 import { EXAMPLES } from "../examples.ts";
 import { missPathsSchema } from "../observe/miss-paths-schema.ts";
 
@@ -32,8 +32,17 @@ export const versionBodySchema = z
     canary: z
       .union([region, z.literal("none")])
       .optional()
-      .meta({ description: "The canary region; by default the quietest with enough requests" }),
-    trialSeconds: z.number().min(min).max(max).default(usual),
+      .meta({
+        description: "The canary region; by default the quietest with enough successful requests, or else the busiest",
+      }),
+    trialSeconds: z
+      .number()
+      .min(min)
+      .max(max)
+      .default(usual)
+      .meta({
+        description: `The canary's duration. A deployment raises it to at least ${shortestCanary(COUNTS_LATE.deployed)}`,
+      }),
   })
   .meta({ id: "NewVersion", example: EXAMPLES.newVersion });
 

@@ -1,0 +1,146 @@
+// A deployment on virtual time whose owner applies a version through the control API. As on the platform, its edges
+// belong to no region, and their counts reach the meters late. Each region has one shard and one data centre.
+
+import { hash } from "node:crypto";
+import { seriesKey } from "../../config/runtime/metrics/counters.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
+import { Chances } from "../sim/chance.ts";
+import { VirtualTime } from "../sim/scheduler.ts";
+import { controlScript, scriptOf } from "./isolate.node.ts";
+import { type Edge, FREE, Platform } from "./platform.node.ts";
+import { Usage } from "./usage.ts";
+
+export const MINUTE = 60_000;
+export const COLOS = { wnam: "SJC", enam: "IAD", weur: "FRA", apac: "SIN", oc: "SYD" } as const;
+export type Region = keyof typeof COLOS;
+
+/** What `config apply` sends. */
+export interface Settings {
+  readonly origins: Readonly<Record<string, object>>;
+  readonly routes: readonly { readonly name: string; readonly [setting: string]: unknown }[];
+  readonly actions?: object;
+}
+
+export interface Verdict {
+  readonly region: Region;
+  readonly hasPassed: boolean;
+  /** As `config history` shows it. */
+  readonly reason: string;
+}
+
+/** Requests that were counted in the past, with the class of their status. */
+export interface PastRequests {
+  readonly region: Region;
+  readonly status: "2xx" | "4xx" | "5xx";
+  readonly times: number;
+  readonly isFetched?: boolean;
+}
+
+interface SiteOptions {
+  readonly regions: readonly Region[];
+  readonly settings: Settings;
+  /** The status with which the origins respond. */
+  readonly statusAt: (url: URL) => number;
+  readonly seed?: number;
+}
+
+const TOKEN = "the-token-of-the-owner";
+const API_TOKENS = JSON.stringify([{ name: "admin", sha256: hash("sha256", TOKEN), scopes: ["admin"] }]);
+const POLL_MILLIS = 10_000;
+
+const [start, startApi] = await Promise.all([scriptOf(), controlScript()]);
+
+export class CanarySite {
+  readonly time = new VirtualTime();
+  readonly #platform: Platform;
+  readonly #edges = new Map<Region, Edge>();
+  readonly #api: ReturnType<typeof startApi>;
+  readonly #apiEnv: object;
+  #calls = 0;
+  #pushes = 0;
+
+  constructor({ regions, settings, statusAt, seed = 1 }: SiteOptions) {
+    const [{ time }, chances] = [this, new Chances(seed)];
+    const config = { ...settings, regions: Object.fromEntries(regions.map((region) => [region, { shards: 1 }])) };
+    const origin = ({ url }: Request): Response => {
+      const status = statusAt(new URL(url));
+      const type = url.endsWith(".css") ? "text/css" : "text/html";
+      const headers = { "content-type": type, "cache-control": status < 500 ? "public, max-age=3600" : "no-store" };
+      return new Response("content", { status, headers });
+    };
+    const platform = new Platform({ time, usage: new Usage(), chances, start, config, origin, connections: 6 });
+    const around = (name: string) => ({ time, chance: chances.of(name), fetch: platform.fetching(FREE), timers: FREE });
+    for (const region of regions) this.#edges.set(region, { colo: COLOS[region], script: start(around(region)) });
+    this.#platform = platform;
+    this.#api = startApi(around("api"));
+    this.#apiEnv = { ...platform.env("IAD", (change) => (this.#calls += change), "edge"), API_TOKENS };
+  }
+
+  pass(duration: number): Promise<void> {
+    return this.time.run(this.time.now + duration);
+  }
+
+  /** Sends a visitor's request, and returns its status. The caller lets time pass. */
+  async send(region: Region, path: string, address = "198.51.100.1"): Promise<number> {
+    const headers = { ...navigationHeaders(0), "accept-encoding": "identity", "cf-connecting-ip": address };
+    const response = await this.#platform.serve(this.#edges.get(region) as Edge, path.slice(1), { headers });
+    await response.arrayBuffer();
+    return response.status;
+  }
+
+  /** Repeats a request at even intervals from now on. */
+  repeat(perMinute: number, ...request: Parameters<CanarySite["send"]>): void {
+    this.time.at(MINUTE / perMinute, () => {
+      void this.send(...request);
+      this.repeat(perMinute, ...request);
+    });
+  }
+
+  /** Adds requests straight to the meters, which takes far less processor time than sending them. */
+  async count(requests: readonly PastRequests[]): Promise<void> {
+    const pushes = [...Map.groupBy(requests, ({ region }) => region)].map(async ([region, own]) => {
+      const counters: Record<string, number> = {};
+      for (const { status, times, isFetched } of own) {
+        const labels = isFetched ? { tier: "origin", outcome: "bypass" } : { tier: "shard", outcome: "hit" };
+        const keys = [seriesKey("meridian_requests_total", { ...labels, status, route: "site" })];
+        if (isFetched) keys.push(seriesKey("meridian_origin_requests_total", { origin: "site", status }));
+        for (const key of keys) counters[key] = (counters[key] ?? 0) + times;
+      }
+      const deltas = { counters, distributions: {}, gauges: {} };
+      const body = JSON.stringify({ v: 1, source: "the-past", sequence: ++this.#pushes, region, deltas });
+      const meter = this.#apiEnv.METER.getByName(`meter:${region}`);
+      const response = await meter.fetch("https://node/add", { method: "POST", body });
+      if (!response.ok) throw new Error(`the meter of ${region} responded with ${await response.text()}`);
+    });
+    await this.#finish(Promise.all(pushes));
+  }
+
+  /** Applies a version, and waits for the end of its canary. */
+  async apply(settings: Settings, options: { canary?: Region; trialSeconds?: number } = {}): Promise<Verdict> {
+    const accepted = await this.#call("config/versions", { ...settings, ...options });
+    let state = accepted;
+    while (state.trial !== undefined) {
+      await this.pass(POLL_MILLIS);
+      state = await this.#call("config");
+    }
+    const hasPassed = state.version === accepted.written;
+    return { region: accepted.trial.region, hasPassed, reason: state.changes[0].reason };
+  }
+
+  async #call(path: string, body?: object) {
+    const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
+    const init = body === undefined ? { headers } : { headers, method: "POST", body: JSON.stringify(body) };
+    const request = Object.assign(new Request(`https://control.test/v1/${path}`, init), { cf: { colo: "IAD" } });
+    const response = await this.#finish(this.#api.controlFetch(request, this.#apiEnv, { waitUntil: () => undefined }));
+    if (!response.ok) throw new Error(`${path} got a ${response.status}: ${await response.text()}`);
+    return response.json();
+  }
+
+  /** Time stands still while no call is under way, so that the machine's speed has no effect. */
+  async #finish<Result>(work: Promise<Result>): Promise<Result> {
+    let isDone = false;
+    void Promise.allSettled([work]).then(() => (isDone = true));
+    while (!isDone) await this.pass(this.#calls > 0 ? 25 : 0);
+    return work;
+  }
+}
