@@ -40,6 +40,10 @@ while (movedPages(port) === 0) port = await freeFrontDoor();
 
 const MOVED_PAGES = /(?<=grep -c earlier-owner\n)\d+/;
 const page = readFileSync(`${ROOT}docs/guide/watch-it-work.md`, "utf8");
+const stepsIn = (text: string): Step[] =>
+  [...text.matchAll(/^```console\n(.*?)^```/gms)]
+    .flatMap(([, block = ""]) => block.split(/^\$ /m).slice(1))
+    .map((step) => step.trim().split("\n"));
 const experiments = page
   .replaceAll(":8787", `:${port}`)
   .replaceAll(":8799", `:${port + 12}`)
@@ -48,9 +52,9 @@ const experiments = page
   .slice(1)
   .map((section) => ({
     title: section.split("\n")[0],
-    steps: [...section.matchAll(/^```console\n(.*?)^```/gms)]
-      .flatMap(([, block = ""]) => block.split(/^\$ /m).slice(1))
-      .map((step): Step => step.trim().split("\n")),
+    steps: stepsIn(section),
+    /** The steps before the page's own control run. */
+    ownSteps: stepsIn(section.split("As a control")[0] ?? ""),
   }));
 
 /** Runs `npm start` during the tests of the current `describe`, in a copy of the checkout with these edits. */
@@ -109,8 +113,12 @@ function patternOf(lines: readonly string[], anyFigures: boolean): RegExp {
   );
 }
 
+/** The count after a hundred different URLs. Some of them may cost the origin a second request. */
+const UNSHARED = /"total":\d{3},/;
+
 /** What the page promises of a step's output. */
-const promiseOf = ([command = "", ...lines]: Step): RegExp => patternOf(lines, HAS_OTHER_FIGURES.test(command));
+const promiseOf = ([command = "", ...lines]: Step): RegExp =>
+  UNSHARED.test(lines.join()) ? UNSHARED : patternOf(lines, HAS_OTHER_FIGURES.test(command));
 
 test("the page has six experiments, and each shows a result", () => {
   const showsResult = ({ steps }) => steps.some(([, ...lines]) => lines.some((line) => line !== "..."));
@@ -250,7 +258,7 @@ for (const [index, controls] of CONTROL_RUNS.entries()) {
     const outputOf = ([command]: Step): Promise<string> => clone().run("bash -c", `${command} || true`);
 
     test.for(controls.map((one) => [one.name, one] as const))("%s", async ([, { experiment, shownBy, prints }]) => {
-      const steps = experiments[experiment - 1]?.steps ?? [];
+      const steps = experiments[experiment - 1]?.ownSteps ?? [];
       const last = steps.findLastIndex(([command]) => command?.includes(shownBy));
       const telling = steps[last];
       if (telling === undefined) throw new Error(`experiment ${experiment} has no command with ${shownBy}`);
