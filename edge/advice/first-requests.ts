@@ -63,6 +63,8 @@ export function firstRequestsAdvice(
     {
       kind: "setting",
       misses: [first, ...rest],
+      // A new query string is a first request too. `sameForAll` still caches each one separately.
+      causes: [...new Set(misses.map(({ miss }) => (miss.cause === "query" ? "new" : miss.cause)))],
       requests: sumOf(misses, ({ requests }) => requests) / 2,
       isUpperBound: true,
       finding: "the origin sends each new file twice, for its first visitor and for the cache.",

@@ -7,8 +7,10 @@ import { join } from "node:path";
 import type { AxeResults, RunOptions } from "axe-core";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { endingsOf } from "../../config/runtime/metrics/endings.ts";
 import { EXAMPLES } from "../../control-plane/api/examples.ts";
 import type { StatsResponse } from "../../control-plane/api/observe/stats.ts";
+import type { TrafficResponse } from "../../control-plane/api/observe/traffic.ts";
 import { bundleDashboard } from "../../control-plane/dashboard/build.node.ts";
 import { VIEW_NAMES, type ViewName } from "../../control-plane/dashboard/views.ts";
 import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
@@ -32,6 +34,7 @@ const SCREENS = [
   ["a desk", 1280, ["light", "dark"]],
   ["a tablet", 800, ["light"]],
   ["a phone", 390, ["light", "dark"]],
+  ["a small phone", 320, ["light"]],
 ] as const;
 type Scheme = "light" | "dark";
 /** The options of axe-core. The dark scheme changes only colours, so it needs only the rules about colours. */
@@ -162,6 +165,43 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     expect(await page.getByText('See "Caching advice".').count()).toBe(1);
   });
 
+  it("point from a cause of misses only to advice that addresses it", async () => {
+    const advice = EXAMPLES.tops.advice.map((one) => ({ ...one, causes: ["new"] }));
+    onTestFinished(() => page.unrouteAll({ behavior: "wait" }));
+    await page.route("**/v1/top", (route) => route.fulfill({ json: { ...EXAMPLES.tops, advice } }));
+    await open();
+    await show("caching");
+    await page.getByRole("heading", { name: "Caching advice" }).waitFor();
+    const row = page.getByRole("table", { name: "Miss causes" }).getByRole("row", { name: /each query string/ });
+    expect(await row.innerText()).toContain("leave it out of the key with key.query.");
+  });
+
+  it.each([
+    [60, []],
+    [55, [expect.stringMatching(/^Region and coalesced include 5 misses /)]],
+  ])("draw %i hits together in one colour, and the shield in another", async (hits, notes) => {
+    const endedAt = endingsOf(100, { edge: 30, region: 20, coalesced: 10, shield: 15, origin: 25 });
+    onTestFinished(() => page.unrouteAll({ behavior: "wait" }));
+    await page.route("**/v1/traffic*", async (route) => {
+      const traffic = (await (await route.fetch()).json()) as TrafficResponse;
+      await route.fulfill({ json: { ...traffic, total: { ...traffic.total, requests: 100, hits, endedAt } } });
+    });
+    await open();
+    const panel = page.getByRole("region", { name: "Where requests ended" });
+    const bracket = await panel.getByText(`${hits} hits`).boundingBox();
+    const bar = panel.getByRole("img");
+    expect(await bar.locator("span").allInnerTexts()).toEqual(["edge", "region", "coalesced", "shield", "origin"]);
+    expect(bracket.width / (await bar.boundingBox()).width).toBeCloseTo(hits / 100);
+    expect(await panel.locator(".title p").allInnerTexts()).toEqual(notes);
+    for (const colorScheme of ["light", "dark"] as const) {
+      await page.emulateMedia({ colorScheme });
+      const colours = await page.evaluate<string[]>(
+        `[...document.querySelectorAll(".ending-bar .swatch")].map((part) => getComputedStyle(part).backgroundColor)`,
+      );
+      expect(colours.map((colour) => colours.indexOf(colour))).toEqual([0, 0, 0, 3, 4]);
+    }
+  });
+
   it("put a cookie that changes pages before all other advice", async () => {
     const [forHits] = EXAMPLES.tops.advice;
     const urgent = { ...forHits, preventsWrongPages: true, steps: [{ text: "Set:", lines: ["bypassCookies"] }] };
@@ -246,7 +286,8 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     expect(await page.locator(".shards summary", { hasText: "apac" }).innerText()).toMatch(/^apac\s+unknown\s*$/);
   });
 
-  it("list the caches that evict, with too small in bold, and the others on request", async () => {
+  /** Opens the Network view. Shard 0 of `weur` holds 1 byte of a memory that is 99 % full, and its disk is at 30 %. */
+  async function showFullMemory(): Promise<void> {
     const none = { evictedFresh: 0, evictedExpired: 0, refused: 0 };
     const cache = (usedBytes: number, recent = none) => ({ usedBytes, capacityBytes: 100, total: recent, recent });
     const shard = { shard: 0, entries: 1, entryBytes: 1, memory: cache(99, { ...none, refused: 5 }), disk: cache(30) };
@@ -259,6 +300,16 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     });
     await open();
     await show("network");
+  }
+
+  it("show what a shard holds itself, and not the fill of a memory that it may share", async () => {
+    await showFullMemory();
+    const row = page.getByRole("table", { name: "Shards of weur" }).getByRole("row", { name: /^weur 0/ });
+    expect(await row.innerText()).toMatch(/^weur 0\s+[\d.]+ %\s+1 response, 1 B\s+5 refused\s+30\.0 % of 100 B\s+0$/);
+  });
+
+  it("list the caches that evict, with too small in bold, and the others on request", async () => {
+    await showFullMemory();
     const panel = page.getByRole("region", { name: "Caches" });
     const names = () => panel.getByRole("rowheader").allInnerTexts();
     await panel.getByText("The other 2 caches are large enough.").waitFor();

@@ -7,8 +7,8 @@ import { ENDINGS, type Ending, type Endings } from "../../../config/runtime/metr
 export const ENDING_TEXTS: Readonly<Record<Ending, string>> = {
   edge: "cached in the visitor's data centre",
   region: "cached in the visitor's region",
-  shield: "cached near the origin",
   coalesced: "shared another request's fetch",
+  shield: "a miss, but cached near the origin",
   origin: "fetched while the visitor waited",
   blocked: "refused by a rule or a limit",
   redirected: "a rule's redirect or CORS preflight",
@@ -17,23 +17,20 @@ export const ENDING_TEXTS: Readonly<Record<Ending, string>> = {
 };
 
 /** The places where a request can be served, from the edge to the origin. They are displayed even with a count of 0. */
-export const WAY_TO_ORIGIN: ReadonlySet<Ending> = new Set(["edge", "region", "shield", "coalesced", "origin"]);
+export const WAY_TO_ORIGIN: ReadonlySet<Ending> = new Set(["edge", "region", "coalesced", "shield", "origin"]);
 
 /**
- * Counts the requests that never reached the origin, but that the hit ratio treats as misses, such as hits at the
- * shield.
+ * Counts the misses that ended in `region` or `coalesced`, where all other requests are hits. Examples are a partly
+ * cached file, and a request that joined a fetch at the shield.
  */
-export const cachedMisses = ({ edge, region, shield, coalesced }: Endings, hits: number): number =>
-  Math.max(0, edge + region + shield + coalesced - hits);
+export const missesAmongHits = ({ edge, region, coalesced }: Endings, hits: number): number =>
+  Math.max(0, edge + region + coalesced - hits);
 
-/**
- * Explains why more requests were served without the origin than the hit ratio suggests. The sentence has no number if
- * `count` is 0.
- */
-export function cachedMissesText(count: number, format: (count: number) => string): string {
-  const source = "from the shield, another shard or a partly cached file";
-  if (count === 1) return `The hit ratio counts 1 response ${source} as a miss.`;
-  return `The hit ratio counts ${count > 0 ? `${format(count)} ` : ""}responses ${source} as misses.`;
+/** Explains why the parts for hits add up to more than the hit ratio. Undefined if `count` is 0. */
+export function missesAmongHitsText(count: number, format: (count: number) => string): string | undefined {
+  if (count === 0) return undefined;
+  const misses = count === 1 ? "1 miss" : `${format(count)} misses`;
+  return `Region and coalesced include ${misses} that needed the shield, another shard or the rest of a file.`;
 }
 
 /** The requests that ended in one way, such as at the edge, and their share of all requests, from 0 to 1. */

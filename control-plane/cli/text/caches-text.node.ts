@@ -43,6 +43,6 @@ export function cacheLines(all: readonly CacheRow[], listed: ListedCaches, termi
     terminal,
   );
   const advice = cacheAdvice(all).map(({ text, isWarning }) => (isWarning ? yellow(text) : text));
-  const title = "The fullest shard of each region, and evictions in the last 10 to 15 minutes:";
+  const title = "Each region's fullest memory and disk, and evictions in the last 10 to 15 minutes:";
   return ["", title, table, ...advice, ...restLines];
 }

@@ -5,7 +5,7 @@ import type { z } from "zod";
 import type { Endings } from "../../../config/runtime/metrics/endings.ts";
 import { excludedIn } from "../../../config/runtime/metrics/hit-ratio.ts";
 import { millis } from "../../../config/runtime/units.ts";
-import { cachedMisses, cachedMissesText, ENDING_TEXTS, partsOf } from "../../api/observe/ending-parts.ts";
+import { ENDING_TEXTS, missesAmongHits, missesAmongHitsText, partsOf } from "../../api/observe/ending-parts.ts";
 import type { statsSchema } from "../../api/schemas.ts";
 import type { Terminal } from "../terminal.node.ts";
 import { formatAge, formatCount, formatShare } from "./measures.ts";
@@ -26,14 +26,12 @@ export function endingLines({ total }: Stats, terminal: Terminal): readonly stri
   return ["", table, ...cachedMissLines(total)];
 }
 
-/**
- * A note that explains why the rows for caches add up to more than the hit ratio: caches served some requests that
- * count as misses.
- */
+/** A note for the case that the rows for hits add up to more than the hit ratio. */
 function cachedMissLines({ requests, hitShare, endedAt }: Stats["total"]): readonly string[] {
   if (endedAt === undefined) return [];
-  const count = cachedMisses(endedAt, Math.round((hitShare ?? 0) * (requests - excludedIn(endedAt))));
-  return count === 0 ? [] : [cachedMissesText(count, formatCount)];
+  const count = missesAmongHits(endedAt, Math.round((hitShare ?? 0) * (requests - excludedIn(endedAt))));
+  const note = missesAmongHitsText(count, formatCount);
+  return note === undefined ? [] : [note];
 }
 
 /** A sentence, with a leading space, on how long ago the first region began counting. */

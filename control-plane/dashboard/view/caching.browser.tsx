@@ -120,8 +120,14 @@ function remedyOf({ cause, advice = "Nothing." }: MissCause, lists: TopLists): s
   if (!isAdvised(cause)) return advice;
   const given = lists.advice?.find(({ causes }) => causes.includes(cause));
   if (given !== undefined) return `See "${given.preventsWrongPages ? WRONG_PAGES : MORE_HITS}".`;
-  return cause === "stale" ? "A longer TTL gives more hits, and older pages." : "No safe change is known.";
+  return GENERAL_REMEDIES[cause] ?? "No safe change is known.";
 }
+
+/** What to do about a cause that no advice addresses. */
+const GENERAL_REMEDIES: Readonly<Record<string, string>> = {
+  stale: "A longer TTL gives more hits, and older pages.",
+  query: "If the origin ignores a parameter, leave it out of the key with `key.query`.",
+};
 
 const isAside = ({ cause, excluded }: MissCause): boolean => excluded ?? cause === MEASURED;
 

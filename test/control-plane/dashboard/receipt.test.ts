@@ -1,7 +1,7 @@
 // An open receipt: its address, its time line, and how the list of purges keeps it current.
 
 import { describe, expect, it } from "vitest";
-import type { LostRegion, Purge } from "../../../control-plane/dashboard/model.ts";
+import type { LostRegion, Purge, Region } from "../../../control-plane/dashboard/model.ts";
 import { meaningOf, timelineOf, withProgress } from "../../../control-plane/dashboard/receipt.ts";
 import { addressOf, linkToReceipt } from "../../../control-plane/dashboard/views.ts";
 
@@ -64,6 +64,17 @@ describe("the time line", () => {
         notes: ["the region is lost", "the purge is complete without it"],
       },
       { region: "apac", tone: "good", label: "complete", notes: ["it reported no time"] },
+    ]);
+  });
+
+  it.each([
+    ["lost", [{ region: "apac" }], [], "it does not respond now"],
+    ["unreachable", [], [{ id: "apac", status: "unreachable" }], "it does not respond now"],
+    ["up", [{ region: "oc" }], [{ id: "apac", status: "up" }], "it reported no time"],
+  ])("says why an old receipt lacks the time of a region that is %s", (_, lost, regions, note) => {
+    const old = purge({ state: "complete", regions: [{ region: "apac", state: "complete" }] });
+    expect(timelineOf(old, lost as LostRegion[], regions as Region[]).rows).toEqual([
+      { region: "apac", tone: "good", label: "complete", notes: [note] },
     ]);
   });
 });

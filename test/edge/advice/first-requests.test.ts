@@ -7,14 +7,14 @@ import { adviceOn, followed, printed, uncommented } from "./owner.ts";
 
 const ALL = { name: "all", origin: "shop" };
 
-async function visited(routes: object[], { files = 64, visits = 2 } = {}) {
+async function visited(routes: object[], { files = 64, visits = 2, query = "" } = {}) {
   const cdn = new TwoTiers(routes, ({ path }) => ({
     headers: { "content-type": path === "/" ? "text/html" : "image/png", "cache-control": "max-age=3600" },
   }));
   await cdn.get("/");
   for (let file = 0; file < files; file += 1)
     for (let visit = 0; visit < visits; visit += 1)
-      await cdn.get(`/tiles/${file}.png`, subresourceHeaders("image", visit));
+      await cdn.get(`/tiles/${file}.png${query}`, subresourceHeaders("image", visit));
   return cdn;
 }
 
@@ -28,6 +28,12 @@ test("many new files get a route with the word, once the owner confirms its cond
   const after = await visited(routes);
   expect(before.seen.length - after.seen.length).toBe(64);
   expect(adviceOn(after)).toEqual([]);
+});
+
+test("the advice does not claim to help against query strings", async () => {
+  const advice = adviceOn(await visited([ALL], { query: "?v=1" }));
+  expect(printed(advice)).toContain("sameForAll");
+  expect(advice.flatMap(({ causes }) => causes)).toEqual(["new"]);
 });
 
 test.each([

@@ -18,7 +18,7 @@ import { panel, table, withDot } from "../table.browser.tsx";
 
 const NAMES = { memory: "memory", disk: "disk", edge: "edges" } as const;
 const NOTE =
-  "The fill is that of the fullest shard. The counts cover the last 10 to 15 minutes. A purge is no eviction.";
+  "The fill is that of the region's fullest memory or disk. The counts cover the last 10 to 15 minutes. A purge is no eviction.";
 
 export function cachesPanel({ regions, sample, choices }: PageState, { choose }: PageControls): JSX.Element {
   const all = sample && regions?.flatMap(({ id, shards }) => cacheRowsOf(id, reportOf(sample, id)?.caches, shards));

@@ -1,13 +1,13 @@
 // Shows each shard's share of its region's keys, and its caches' usage and evictions. A region may have hundreds of
 // shards, so it appears as a bar that expands to a table.
 
-import type { ComponentChildren, JSX } from "preact";
+import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
 import { keyShares } from "../../../../config/runtime/ring-shares.ts";
 import { formatPlural } from "../../../../config/runtime/text/wording.ts";
 import { fillOf } from "../../../api/observe/cache-sizes.ts";
 import type { RegionCaches, ShardCache } from "../../../api/observe/caches-schema.ts";
-import { formatCount, formatRatio, UNKNOWN } from "../../format.ts";
+import { formatBytes, formatCount, formatRatio, UNKNOWN } from "../../format.ts";
 import { type Region, reportOf } from "../../model.ts";
 import type { PageState } from "../../state.ts";
 import { type PageColumn, panel, table } from "../table.browser.tsx";
@@ -19,7 +19,8 @@ interface ShardRow {
   readonly report: RegionCaches["shards"][number] | undefined;
 }
 
-const NOTE = "Consistent hashing gives each shard a share of its region's keys. Shards may share their memory.";
+const NOTE =
+  "Consistent hashing gives each shard a share of its region's keys. Shards may share one memory, whose fill is under Caches.";
 /** The smallest share of keys whose part of the bar has room for a label. */
 const MIN_LABELLED_SHARE = 0.07;
 
@@ -49,8 +50,8 @@ function shardsOf({ id, ring }: Region, caches: RegionCaches | undefined, isOpen
     columns: [
       { name: "Shard", cell: ({ shard }) => `${id} ${shard}` },
       { name: "Share of keys", kind: "number", cell: ({ share }) => formatRatio(share) },
-      ...cacheColumns("Memory", ({ report }) => report?.memory),
-      ...(rows.some(({ report }) => report?.disk) ? cacheColumns("Disk", ({ report }) => report?.disk) : []),
+      ...MEMORY_COLUMNS,
+      ...(rows.some(({ report }) => report?.disk) ? DISK_COLUMNS : []),
     ],
   });
   return (
@@ -73,16 +74,20 @@ function shardsOf({ id, ring }: Region, caches: RegionCaches | undefined, isOpen
   );
 }
 
-function cacheColumns(name: string, cacheOf: (row: ShardRow) => ShardCache | undefined): PageColumn<ShardRow>[] {
-  const column = (title: string, show: (cache: ShardCache) => ComponentChildren): PageColumn<ShardRow> => ({
-    name: title,
-    cell: (row) => {
-      const cache = cacheOf(row);
-      return cache ? show(cache) : UNKNOWN;
-    },
-  });
-  return [column(name, (cache) => fillCell({ fill: fillOf(cache) })), column(`${name} evictions`, evictionsText)];
-}
+/** A shard's own responses in memory. The memory's fill and capacity are left out, because shards may share them. */
+const MEMORY_COLUMNS: readonly PageColumn<ShardRow>[] = [
+  {
+    name: "In memory",
+    cell: ({ report }) =>
+      report ? `${formatPlural(report.entries, "response")}, ${formatBytes(report.entryBytes)}` : UNKNOWN,
+  },
+  { name: "Memory evictions", cell: ({ report }) => (report ? evictionsText(report.memory) : UNKNOWN) },
+];
+
+const DISK_COLUMNS: readonly PageColumn<ShardRow>[] = [
+  { name: "Disk", cell: ({ report }) => fillCell({ fill: report?.disk && fillOf(report.disk) }) },
+  { name: "Disk evictions", cell: ({ report }) => (report?.disk ? evictionsText(report.disk) : UNKNOWN) },
+];
 
 function evictionsText({ recent: { evictedFresh, evictedExpired, refused } }: ShardCache): string {
   const counts = Object.entries({ fresh: evictedFresh, expired: evictedExpired, refused }).filter(([, n]) => n > 0);

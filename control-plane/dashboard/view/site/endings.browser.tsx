@@ -1,13 +1,13 @@
-// Shows which tier served the chosen period's requests, as one stacked bar with figures for each part. Parts differ in
-// name, order and pattern, so nobody needs to tell their colours apart.
+// Shows which tier served the chosen period's requests, as one stacked bar with figures for each part. Hits come first,
+// under a bracket. Parts differ in name, order and pattern, so nobody needs to tell their colours apart.
 
 import type { JSX } from "preact";
 import { type Ending, endingsOf } from "../../../../config/runtime/metrics/endings.ts";
 import {
-  cachedMisses,
-  cachedMissesText,
   ENDING_TEXTS,
   type EndingPart,
+  missesAmongHits,
+  missesAmongHitsText,
   partsOf,
   WAY_TO_ORIGIN,
 } from "../../../api/observe/ending-parts.ts";
@@ -20,12 +20,21 @@ export function endingsPanel(traffic: SiteTraffic | undefined): JSX.Element {
   const parts = partsOf(endedAt);
   const drawn = parts.filter((part) => part.requests > 0);
   const label = drawn.map(({ ending, share }) => `${ending} ${formatRatio(share)}`).join(", ");
+  const exceptions = missesAmongHitsText(missesAmongHits(endedAt, hits), formatCount);
   return (
     <section key="endings" class="panel endings" aria-labelledby="endings-title">
       <div class="title">
         <h2 id="endings-title">Where requests ended</h2>
+        {exceptions && <p class="hint">{exceptions}</p>}
         <ul class="legend">{parts.filter(({ ending }) => !WAY_TO_ORIGIN.has(ending)).map(otherPart)}</ul>
       </div>
+      <p class="hit-bracket">
+        {hits > 0 && (
+          <span
+            style={{ width: `${(100 * hits) / requests}%` }}
+          >{`${formatCount(hits)} ${hits === 1 ? "hit" : "hits"}`}</span>
+        )}
+      </p>
       <div class="ending-bar" role="img" aria-label={`Shares of all requests: ${label || "none"}`}>
         {drawn.map(({ ending, share }) => (
           <div key={ending} style={{ flexGrow: 100 * share }} title={`${ending} ${formatRatio(share)}`}>
@@ -51,7 +60,6 @@ export function endingsPanel(traffic: SiteTraffic | undefined): JSX.Element {
             </div>
           ))}
       </dl>
-      <p class="note">{cachedMissesText(cachedMisses(endedAt, hits), formatCount)}</p>
     </section>
   );
 }

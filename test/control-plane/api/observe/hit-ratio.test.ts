@@ -97,10 +97,10 @@ test("a scanner, redirects and preflights lower no hit ratio, and are shown apar
   expect(top).toContain("HITS leaves out the EXCLUDED requests");
   expect(status).toContain("260 requests in total, 99.0 % hits among the 100 that a cache could have served.");
   expect(status).toContain("Page hit ratio: 99.0 % (99 of 100).");
-  expect(status).not.toContain("as misses");
+  expect(status).not.toContain("Region and coalesced include");
 });
 
-test("status says how many cached responses the hit ratio counts as misses", async () => {
+test("status calls the shield's responses misses, and counts the misses in the rows for hits", async () => {
   const { status } = await screensAfter(
     pushOf([
       [6, HIT],
@@ -111,7 +111,8 @@ test("status says how many cached responses the hit ratio counts as misses", asy
     ]),
   );
   expect(status).toContain("60.0 % hits among the 10");
-  expect(status).toContain("The hit ratio counts 3 responses from the shield, another shard or");
+  expect(status).toMatch(/^shield +2 .* a miss, but cached near the origin$/m);
+  expect(status).toContain("Region and coalesced include 1 miss that");
 });
 
 test("the response to Max-Forwards is excluded, and so is its cause", async () => {
