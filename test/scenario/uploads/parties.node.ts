@@ -9,7 +9,7 @@ import { buffer } from "node:stream/consumers";
 export type Ending = "open" | "whole" | "short" | "broken";
 
 /** The bytes of every upload of this size. Their period is a prime, so a lost or swapped chunk changes them. */
-export const contentOf = (size: number): Buffer => Buffer.alloc(size, Buffer.from([...Array(251).keys()]));
+const contentOf = (size: number): Buffer => Buffer.alloc(size, Buffer.from([...Array(251).keys()]));
 
 export interface UploadOrigin {
   readonly url: string;
