@@ -17,6 +17,7 @@ import { isStaticFile, mayBeLink } from "../http/freshness.ts";
 import type { HeadersList } from "../http/headers-list.ts";
 import { isImmutable } from "../http/immutable.ts";
 import { policyOf } from "../http/stored-response.ts";
+import type { Admitted } from "../request/admit.ts";
 import { keyOfAdmitted } from "../request/cache-key.ts";
 import { originalUrl, widthIn } from "../request/image-url.ts";
 import { purgeTagsOf } from "../request/purge-tags.ts";
@@ -53,10 +54,7 @@ export function popularUrlOf(record: RequestRecord, requests: number): PopularUr
   const { headers } = given;
   const variant = repeatableVariant(admitted, received.headers, headers);
   if (variant === undefined) return undefined;
-  const keyed = admitted.url.slice(0, pathStart(admitted.url)) + keyOfAdmitted(admitted, received.headers).forwardPath;
-  // An image's width counts even if `key.query` drops it.
-  const [bare, width] = [originalUrl(keyed, route), widthIn(admitted.url, route)];
-  const url = width === undefined ? bare : `${bare}${bare.includes("?") ? "&" : "?"}w=${width}`;
+  const url = urlToRefill(admitted, received.headers);
   if (url.length > POPULAR_URL_CHARACTERS || /[^!-~]/.test(url)) return undefined;
   const entry = {
     url: ownCopy(url),
@@ -76,6 +74,15 @@ export function popularUrlOf(record: RequestRecord, requests: number): PopularUr
     type: status === 200 && !selectingIn(route, headers).includes("accept") ? mediaType(headers) : undefined,
     isImmutable: isImmutable({ status, headers }) || undefined,
   };
+}
+
+/** The URL that a refill requests: it has only the query parameters of the cache key, and an image's width. */
+function urlToRefill(admitted: Admitted, headers: HeadersList): string {
+  const { route } = admitted;
+  const keyed = admitted.url.slice(0, pathStart(admitted.url)) + keyOfAdmitted(admitted, headers).forwardPath;
+  // An image's width counts even if `key.query` drops it.
+  const [bare, width] = [originalUrl(keyed, route), widthIn(admitted.url, route)];
+  return width === undefined ? bare : `${bare}${bare.includes("?") ? "&" : "?"}w=${width}`;
 }
 
 /**
