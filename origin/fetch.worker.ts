@@ -71,6 +71,7 @@ export function originSender(
   after: After,
   way: "with-secrets" | "without-secrets" = "with-secrets",
 ): OriginPorts<WorkerBody, WebSocket>["send"] {
+  // Choose between the origin's binding and the global `fetch`, once for all requests.
   const hasSecrets = way === "with-secrets";
   const binding = bindingFor(environment, name, origin);
   if (binding !== undefined && !hasSecrets) return () => notSent("not-configured");
@@ -79,6 +80,7 @@ export function originSender(
    * Prepares a request for sending, with the origin's secret and signature. Undefined if the request is not allowed.
    */
   function prepare({ path: requestedPath, headers: requestHeaders, clientHost }: Addressed): Prepared | undefined {
+    // Work out the URL and the headers, and refuse a request that cannot be sent safely.
     const given = headersFor(environment, origin, requestHeaders);
     const path = origin.s3 ? s3Path(requestedPath) : requestedPath;
     const target = binding
@@ -90,6 +92,8 @@ export function originSender(
     // `host`.
     if (target.resolveOverride !== undefined && ownRegion(environment) !== undefined) return undefined;
     const { url } = target;
+
+    // Leave the method and the body open until sending, because a team's hook may change them.
     const sendContent = ({ method, body, signal }: Content): Promise<Response> => {
       const headers = isCachedByPlatform(method) ? withNeutralHeaders(given) : given;
       const init: RequestInit = {
@@ -114,6 +118,7 @@ export function originSender(
   }
 
   return (request) => {
+    // Prepare the request and its body. An upload is watched, so that its progress is known.
     const controller = new AbortController();
     const cancel = () => controller.abort();
     const { path, clientHost } = request;
@@ -126,12 +131,15 @@ export function originSender(
         : undefined;
     const { method, bytes } = request.content ?? { method: request.method, bytes: null };
     const content = { method, body: upload?.body ?? (bytes as BodyInit | null), signal: controller.signal };
-    // Skip the team's hook for a bucket's path with dot segments: its `Request` would resolve /bucket/../other before
-    // the bucket's rules could refuse it.
+
+    // Let the team's `fetchOrigin` hook send the request, if there is one. Skip the team's hook for a bucket's path
+    // with dot segments: its `Request` would resolve /bucket/../other before the bucket's rules could refuse it.
     const hook = !hasSecrets || (origin.s3 && hasDotSegment(s3Path(path))) ? undefined : aroundOrigin();
     const hooked =
       hook && hookedExchange(hook, { request, headers, content, prepared }, { name, environment, after, prepare });
     const send = hooked?.send ?? (() => prepared.send(content));
+
+    // Start the exchange, and return at once so that the caller can cancel it.
     const takesWhole = request.takesWhole === true;
     const reply = exchange(send, { origin, controller, after, takesWhole, isBound: binding !== undefined });
     // Abort the exchange once the response has ended, because the team's hook may have left another body half read.

@@ -46,9 +46,12 @@ export function exceptionSteps(
   evidence: Evidence,
   names: Set<string>,
 ): AdviceStep[] | undefined {
+  // Only a change that lets more visitors share a response needs an exception.
   const { route, target, misses } = change;
   const settings = sharingSettingsOf(change);
   if (settings.length === 0) return [];
+
+  // Find the private paths that the change would reach, and the pages that are unsafe for a new `pageSeconds`.
   const isForPages = target.ttl.pageSeconds !== undefined && route.ttl.pageSeconds === undefined;
   const wanted = misses.map(({ path }) => path);
   const needsException = ({ url, path, kind }: PrivatePath): boolean => {
@@ -64,6 +67,8 @@ export function exceptionSteps(
   // Skip paths with a `*`, which a route would read as a pattern.
   const found = privatePathsOf(evidence).filter((one) => needsException(one) && !one.path.includes("*"));
   const pages = isForPages ? unsafePages(route, ofRoute, evidence) : [];
+
+  // Turn those paths into patterns. If the list is too long to print, keep only the paths that must be excepted.
   const listOf = (some: readonly PrivatePath[], spared: readonly string[]): string[] =>
     shortened([...new Set([...pages, ...some.map(({ path }) => path)].map(coveringMask))], spared, route);
   // Changes to `pageSeconds` or `key` cache no refusal or redirect. So paths that only ever returned those need not be
@@ -75,6 +80,9 @@ export function exceptionSteps(
   const listed = found.filter((one) => isNeeded(one) || !wanted.some(matcherOf([coveringMask(one.path)])));
   const all = listOf(listed, [...wanted, ...publicPaths]);
   const paths = fitsScreen(all) ? all : listOf(found.filter(isNeeded), wanted);
+
+  // Add the exception as a route. Drop the advice if the list is still too long, or covers all paths that it should
+  // help.
   if (paths.length === 0) return [];
   if (!fitsScreen(paths) || wanted.every(matcherOf(paths))) return undefined;
   const name = freeName(isForPages ? "uncached" : "unchanged", names);

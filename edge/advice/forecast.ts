@@ -62,10 +62,13 @@ export type Forecast =
 const missed = (cause: string): Forecast => ({ kind: "miss", cause });
 
 export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: RoutedMiss): Forecast {
+  // Check that the route and the request's cookies allow a lookup.
   const { url, cause, lastAt: at } = miss;
   const request = requestOf(miss);
   const barred = route.mode === "cache" ? privateByCookies(url, request, route) : "bypass";
   if (barred !== undefined) return missed(barred);
+
+  // Check that the response to the visitor's whole request is shareable.
   const policy = policyOf(route, RETENTION_SECONDS);
   const visitor = visitorOf(request, { url }, route);
   const head = { status: wholeStatus(miss.status), bornAt: at, receivedAt: at };
@@ -73,6 +76,7 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Route
   if (shareability.kind !== "shareable")
     return missed(shareability.kind === "private" ? shareability.reason : "origin-error");
 
+  // Check that the response to a fill would be stored.
   const fill = { headers: withoutCredentials(request, route, url), context: { url, fill: fillFor(visitor) } };
   const { headers } = withoutGuestCookies(
     { ...head, headers: responseOf(miss, fillCookies), responseAt: at },
@@ -88,19 +92,26 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Route
   if (lacksStrongTag(miss)) return missed("too-large");
   // A fill that has set a cookie is shared only if its body equals a visitor's (edge/sharing/agreement.ts).
   if (miss.isUnsteady && fillCookies.length > 0) return missed("set-cookie");
+
+  // Check that the stored response may serve this visitor.
   const stored = { ...head, headers, freshness: decision.freshness };
   const objection = objectionTo(stored, visitor, policy);
   if (objection !== undefined) return missed(objection);
   const vary = varyOf(headers);
   if (vary.kind === "headers" && unlistedIn(route, vary.names, request).length > 0) return missed("vary-withheld");
 
+  // Check that the response stays usable for long enough.
   const { alwaysRevalidate, freshFor, staleWhileRevalidateFor } = decision.freshness;
   const usableFor = millis(alwaysRevalidate ? 0 : freshFor + staleWhileRevalidateFor);
   if (usableFor === 0 || (cause === "stale" && usableFor < SHORT_LIFE_MILLIS)) return missed("stale");
-  // A response that depends on a header which fills lack would be refused, or be the wrong one.
+
+  // Check that fills get the same response as visitors. A response that depends on a header which fills lack would be
+  // refused, or be the wrong one.
   const lacksHeader = needs?.some((name) => !isSentByRoute(route, name)) ?? isDisagreement(cause);
   if (lacksHeader) return missed("fill-differs");
   if (cause === "fill-limited" && route.forward !== "all") return missed(cause);
+
+  // Predict a hit, unless the visitor's traits would stay uncleared, or the key has a parameter such as `utm_source`.
   const traits = doubtedTraits(stored, visitor);
   if (traits.length > 0 && (isDoubted || miss.isUnsteady)) return missed(isDoubted ? cause : "compared");
   const { key, forwardPath } = cacheKey({ url, headers: request }, route);

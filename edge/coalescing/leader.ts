@@ -211,6 +211,8 @@ export class Leader {
     const crowd = this.#crowd;
     const { waitingList } = crowd;
     const { after } = this.#ports;
+
+    // A failure is not shared, and only decides how many leaders may fetch next.
     if (reply.kind === "refused") {
       if (reply.code === REGION_FAILURES.late.code) crowd.lateLeaders += 1;
       // While the failure is an overload that may end, keep one leader. Otherwise let followers try the regions side by
@@ -219,6 +221,9 @@ export class Leader {
       waitingList.width = mayEnd ? 1 : LEADERS_OF_OWN;
       return;
     }
+
+    // Learn from the response whether a purge overtook it, which headers select variants, and how many leaders are
+    // needed.
     crowd.lateLeaders = 0;
     const { response, region, share: grant } = reply;
     const { meta } = response;
@@ -229,11 +234,16 @@ export class Leader {
     const isStreamed = grant !== undefined && response.body.kind === "stream" && crowd.isStreaming;
     if (isStreamed) waitingList.width = LEADERS_OF_OWN;
     else this.#learnWidth(reply, isCopied);
+
+    // Followers can share the response only if the shard has granted that, and the body is complete.
     let shared: SharedResponse | undefined;
     if (meta !== undefined && grant !== undefined && response.body.kind !== "stream") {
       shared = { response: { ...response, meta }, region, grant, variant: variantOf(this.#member.request, grant.vary) };
       crowd.isStreaming = false;
     }
+
+    // Give the response to each follower that arrived in time, while its lease lasts. Wake the others if they should
+    // regroup by variant, or look for a copy.
     const isSplit = names.some((name) => !crowd.names.includes(name));
     await waitingList.tell((follower) => {
       const isLate = isOvertaken && !wasFetchedAfter(response, follower.arrivedAt);
@@ -244,6 +254,8 @@ export class Leader {
       if (isSplit) return { names };
       return isCopied && !follower.hasLooked ? "copied" : undefined;
     }, after);
+
+    // A streamed body serves no follower. Let followers lead, and keep this leader's slot a little longer.
     if (!isStreamed) return;
     waitingList.advance();
     await new Promise<void>((resolve) => after(millis(STREAM_KEEPS_SLOT_MILLIS), resolve));

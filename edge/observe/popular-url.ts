@@ -43,6 +43,7 @@ const MEDIA_TYPE = /^[\w.+-]{1,32}\/[\w.+-]{1,80}(?=\s*(?:;|$))/;
  * cannot repeat the request. A 404 or the like counts only if cached, because otherwise it may depend on the visitor.
  */
 export function popularUrlOf(record: RequestRecord, requests: number): PopularUrl | undefined {
+  // Count only a cache lookup that shows a public page, or a page that is gone.
   const { request, response } = record;
   const { admitted, received } = request;
   const { given, status } = response;
@@ -50,6 +51,8 @@ export function popularUrlOf(record: RequestRecord, requests: number): PopularUr
   const isGone = GONE.has(status) && isFromStoreOr(STORED, response);
   const isPage = [200, 206, 304].includes(status) && isPublic(record);
   if (given === undefined || !(isPage || isGone)) return undefined;
+
+  // Describe the request so that a refill can repeat it: by URL, country, route and variant.
   const { route, place } = admitted;
   const { headers } = given;
   const variant = repeatableVariant(admitted, received.headers, headers);
@@ -62,6 +65,8 @@ export function popularUrlOf(record: RequestRecord, requests: number): PopularUr
     route: route.match.when && route.name,
     variant: ownCopy(variant),
   };
+
+  // Mark a page that is gone. For any other, add the tags by which purges find it, and what a refill should expect.
   if (isGone) return gone(entry);
   return {
     ...entry,

@@ -76,6 +76,7 @@ export function assemble(
   onClose: (sent: ServedBytes) => void,
   windowMode: WindowMode = "slow-start",
 ): ByteSource {
+  // Track the download's progress. The functions below share this state.
   const sent = { stored: 0, fetched: 0 };
   const wanted = segmentsOf(set, range);
   /** The segments from `toRead` on that have been requested. */
@@ -89,6 +90,7 @@ export function assemble(
   /** The bytes added to `readAheadBytes` for the chunk that is being sent. */
   let chunkBytes = 0;
 
+  // Keep up to `width` segments requested ahead of the reader, and count their memory in `readAheadBytes`.
   const request = (need: Need): void => {
     const opening = open(toRead + ahead.length, need);
     const opened = need === "ahead" ? opening.then((one) => buffered(one, set.size)) : opening;
@@ -116,6 +118,8 @@ export function assemble(
     readAheadBytes += size - chunkBytes;
     chunkBytes = size;
   };
+
+  // End the download: cancel the current segment and those ahead, and report the bytes sent.
   const close = (): void => {
     if (isClosed) return;
     isClosed = true;
@@ -124,6 +128,9 @@ export function assemble(
     while (ahead.length > 0) void take().opened.then(({ source }) => source.cancel(), noLongerNeeded);
     onClose(sent);
   };
+
+  // Move on to the next segment. The window doubles if the reader has to wait, and shrinks if all segments have
+  // arrived.
   const begin = async (index: number, opening: Promise<OpenedSegment>, isSecondAttempt: boolean): Promise<void> => {
     const opened = await opening;
     if (isClosed) opened.source.cancel();
@@ -152,6 +159,7 @@ export function assemble(
     else if (!ahead.some(({ isPending }) => isPending)) width = Math.max(1, width - 1);
     return begin(index, segment.opened, false).catch((cause) => retry(index, cause));
   };
+
   /** Reads a chunk of a segment, and returns its bytes that are due: none if they lie before `toSend`. */
   const readFrom = async (segment: CurrentSegment): Promise<Uint8Array> => {
     // Read stored segments after the first in large chunks, as long as read-ahead uses under half of the flights'
@@ -174,6 +182,8 @@ export function assemble(
     if (toSend > range.last) close();
     return due;
   };
+
+  // Read on until some bytes are due. A segment that breaks off is requested once more, and its sent bytes are skipped.
   const nextChunk = async (): Promise<Uint8Array | undefined> => {
     while (!isClosed) {
       const segment = current;
@@ -193,6 +203,8 @@ export function assemble(
     }
     return undefined;
   };
+
+  // Any error that remains ends the download, and reaches the reader.
   return {
     async read() {
       try {
