@@ -3,6 +3,7 @@
 // overdue timers when a message arrives, and handles the message in that same event. Invariant: no reading after
 // `catchUp` is earlier than that call. No message waits for a timer, so this holds whatever `nextEvent` does.
 // It does not hold inside `blockConcurrencyWhile`, so an object uses that only before it has any timer.
+// A busy object clears most of its ticks. workerd before 1.20261217.1 kept about 250 bytes of each until the object ended.
 
 import type { EpochMillis } from "../units.ts";
 import { RequestClock, type RequestClockPorts } from "./request-clock.ts";
