@@ -50,3 +50,13 @@ test("if no region has had enough requests, the busiest is chosen", () => {
   expect(choice(once(30), 60, once(60))).toBe("enam");
   expect(choice(once(60), 60, once(30))).toBe("apac");
 });
+
+test("a region that has just become busy is chosen over one that only a monitor visits steadily", () => {
+  expect(
+    choice(
+      () => ({ requests: 2 }),
+      60,
+      (ago) => ({ requests: ago < 3 ? 60 : 0 }),
+    ),
+  ).toBe("enam");
+});
