@@ -115,7 +115,9 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Route
   const traits = doubtedTraits(stored, visitor);
   if (traits.length > 0 && (isDoubted || miss.isUnsteady)) return missed(isDoubted ? cause : "compared");
   const { key, forwardPath } = cacheKey({ url, headers: request }, route);
-  if (campaignParametersIn(forwardPath).length > 0) return missed("query");
+  // No advice removes a parameter that the owner has listed in `only`.
+  const isChosen = typeof route.key.query === "object" && "only" in route.key.query;
+  if (!isChosen && campaignParametersIn(forwardPath).length > 0) return missed("query");
   return { kind: "hit", key: `${key} ${miss.variant}`, usableFor, compares: traits.length > 0 };
 }
 

@@ -463,7 +463,14 @@ test.each([
   const route = { ...ALL, key: { query } };
   const cdn = new TwoTiers([route], () => ({ headers: control("max-age=60") }));
   for (let count = 0; count < 25; count++) await cdn.get(`/tea?srsltid=${count}`, BROWSER);
+  expect(printed(adviceOn(cdn)).split("\n").length).toBeLessThan(16);
   expect(followed([route], printed(adviceOn(cdn)))).toEqual([{ ...ALL, key: { query: { except } } }]);
+});
+
+test("a campaign's parameter that the owner keeps in the key does not hide the advice of a TTL", async () => {
+  const cdn = new TwoTiers([{ ...ALL, key: { query: { only: ["_ga"] } } }], () => ({ headers: HTML }));
+  for (let count = 0; count < 25; count++) await cdn.get("/tea?_ga=1", BROWSER);
+  expect(printed(adviceOn(cdn))).toContain("pageSeconds");
 });
 
 test("a rarely requested private page gets advice only if somebody asks about it", async () => {
