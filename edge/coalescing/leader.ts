@@ -242,8 +242,8 @@ export class Leader {
       crowd.isStreaming = false;
     }
 
-    // Give the response to each follower that arrived in time, while its lease lasts. Wake the others if they should
-    // regroup by variant, or look for a copy.
+    // While the response's lease lasts, give the response to each follower that arrived in time. Wake the others if
+    // they should regroup by variant, or look for a copy.
     const isSplit = names.some((name) => !crowd.names.includes(name));
     await waitingList.tell((follower) => {
       const isLate = isOvertaken && !wasFetchedAfter(response, follower.arrivedAt);
