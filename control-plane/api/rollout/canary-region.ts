@@ -18,7 +18,7 @@ export interface RegionSamples {
   readonly samples: readonly MeterSample[];
 }
 
-/** The quietest region that can judge a canary of `duration`, or the one that is busiest now if none can. */
+/** The quietest region that can judge a canary of `duration`, or the busiest if none can. */
 export function chooseCanary(regions: readonly RegionSamples[], duration: Seconds): RegionId | undefined {
   // A canary that lacks requests is extended, but its first counts prove nothing. So a period is one duration shorter.
   const period = toMillis(duration) * (ROLLOUT_LIMITS.canaryExtensions - 1);
@@ -27,12 +27,11 @@ export function chooseCanary(regions: readonly RegionSamples[], duration: Second
     .map(({ region, samples }) => ({
       region,
       steady: fewestSuccesses(samples, length),
-      latest: successesOf(samples.slice(-length)),
       all: successesOf(samples),
     }))
     .sort((a, b) => a.steady - b.steady || a.all - b.all);
   const able = quietestFirst.find(({ steady }) => steady >= ROLLOUT_LIMITS.canaryRequests);
-  return (able ?? quietestFirst.toSorted((a, b) => a.latest - b.latest).at(-1))?.region;
+  return (able ?? quietestFirst.toSorted((a, b) => a.all - b.all).at(-1))?.region;
 }
 
 /** The successful requests in the quietest of the latest periods, each of `length` samples. */
