@@ -129,8 +129,7 @@ export function assemble(
     onClose(sent);
   };
 
-  // Move on to the next segment. The window doubles if the reader has to wait, and shrinks if all segments have
-  // arrived.
+  // Move on to the next segment.
   const begin = async (index: number, opening: Promise<OpenedSegment>, isSecondAttempt: boolean): Promise<void> => {
     const opened = await opening;
     if (isClosed) opened.source.cancel();
@@ -145,6 +144,7 @@ export function assemble(
     width = 1;
     return begin(index, open(index, "now"), true);
   };
+  /** The window doubles if the reader has to wait, and shrinks if all segments have arrived. */
   const beginNext = async (): Promise<void> => {
     const index = toRead;
     toRead += 1;
