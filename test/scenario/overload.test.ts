@@ -55,8 +55,13 @@ test("an overloaded shield is called once, and no other; what is stored is serve
   // A file, because a page without a lifetime is private.
   const headers = { "content-type": "text/css", "cache-control": "max-age=0", etag: '"1"' };
   origin.pages.set("/old.css", { body: Buffer.from("old"), headers });
-  // Miniflare adds a header of its own, so the first request is a scout. The second ends only after the fill.
-  for (const _ of ["scout", "fill"]) expect(await (await visit("/old.css")).text()).toBe("old");
+  // The number of visits does not show that weur has stored the file. A revalidation by its shard does.
+  const cacheStatus = async (): Promise<string | null> => {
+    const response = await visit("/old.css");
+    expect(await response.text()).toBe("old");
+    return response.headers.get("cache-status");
+  };
+  await expect.poll(cacheStatus).toContain("meridian-shard;fwd=stale;fwd-status=304");
   await recorded();
   await order("/overload/shard:enam:0");
   const stale = await visit("/old.css");
