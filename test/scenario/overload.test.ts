@@ -55,13 +55,14 @@ test("an overloaded shield is called once, and no other; what is stored is serve
   // A file, because a page without a lifetime is private.
   const headers = { "content-type": "text/css", "cache-control": "max-age=0", etag: '"1"' };
   origin.pages.set("/old.css", { body: Buffer.from("old"), headers });
-  // The number of visits does not show that weur has stored the file. A revalidation by its shard does.
   const cacheStatus = async (): Promise<string | null> => {
     const response = await visit("/old.css");
     expect(await response.text()).toBe("old");
     return response.headers.get("cache-status");
   };
-  await expect.poll(cacheStatus).toContain("meridian-shard;fwd=stale;fwd-status=304");
+  // At the very first start, a hub grants no lease until another hub has joined. A shard that has never had a lease is
+  // cut off, and serves nothing stale. So wait for a revalidation that lacks `detail=cut-off`.
+  await expect.poll(cacheStatus, { timeout: 20_000 }).toMatch(/meridian-shard;fwd=stale;fwd-status=304(?!.*cut-off)/);
   await recorded();
   await order("/overload/shard:enam:0");
   const stale = await visit("/old.css");
