@@ -14,6 +14,7 @@ import { navigationHeaders } from "../fixtures/browser-headers.ts";
 
 const page = (title, paragraphs = 4_000) => `<h1>${title}</h1>${"<p>tea</p>".repeat(paragraphs)}`;
 const LARGE = page("old", 600_000);
+const LATIN_1 = Buffer.from(page("café"), "latin1");
 const received = [];
 const requestsFor = (path) => received.filter(({ url }) => url === path);
 let extra = {};
@@ -39,6 +40,7 @@ const site = createServer(async (request, response) => {
     if (headers["if-none-match"]?.includes(etag.slice(0, -1))) return send(304, { etag });
     return send(200, { "content-type": "text/html", etag, ...extra }, page("old") + (unaware.hasForm ? token : ""));
   }
+  if (has("latin-1")) return send(200, { "content-type": "text/html; charset=iso-8859-1" }, LATIN_1);
   if (has("521")) return send(521, {});
   if (method === "POST") return send(200, {}, `${headers["content-length"]} ${(await text(request)).length}`);
   if (has("missing")) return send(403, { etag: '"403"' }, "Access denied");
@@ -295,6 +297,17 @@ describe("behind the cache", () => {
       expect(await codeOf(`/${section}/a?hook=fragile`)).toBe("origin-hook-failed");
     extra = {};
     expect((await cdn.fetch("/afterwards")).status).toBe(200);
+  });
+
+  test("a hook that awaits HTMLRewriter's blob keeps a page's bytes, and a handler's exception allows a stale page", async () => {
+    const bytes = await (await cdn.fetch("/latin-1?hook=awaitsRewriter")).arrayBuffer();
+    expect(LATIN_1.equals(Buffer.from(bytes))).toBe(true);
+    await cdn.cached("/stale?hook=awaitsRewriter");
+    await cdn.advance(601);
+    extra = { "x-surprise": "1" };
+    const response = await cdn.fetch("/stale?hook=awaitsRewriter");
+    extra = {};
+    expect([response.cache.outcome, await response.text()]).toEqual(["stale", page("old")]);
   });
 
   test("a stale page comes before the 503 with which a hook responds for an unreachable origin", async () => {

@@ -105,6 +105,14 @@ const HOOKS: Record<string, FetchOrigin> = {
     if (response.headers.has("x-surprise")) throw new Error("a mistake behind");
     return response;
   },
+  async awaitsRewriter(request, next) {
+    const response = await next(request);
+    const element = () => {
+      if (response.headers.has("x-surprise")) throw new Error("a mistake in a handler");
+    };
+    const rewritten = new HTMLRewriter().on("h1", { element }).transform(response);
+    return new Response(await rewritten.blob(), rewritten);
+  },
   rescues: (request, next) => next(request).catch(() => new Response("Sorry", { status: 503 })),
   elsewhere: (request, next) => next(new Request("http://127.0.0.1:1/", request)),
   forgets: async (request, next) => void (await next(request)),
