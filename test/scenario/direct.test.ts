@@ -41,6 +41,7 @@ beforeAll(async () => {
     ],
   });
   door = await miniflare.ready;
+  await order("/started");
   // The second request ends only after the fill that follows the scout.
   for (const _ of ["scout", "fill"]) await visit("/page");
 });

@@ -21,6 +21,7 @@ beforeAll(async () => {
     routes,
   });
   door = await miniflare.ready;
+  await order("/started");
 });
 afterAll(async () => {
   await miniflare?.dispose();
@@ -60,8 +61,7 @@ test("an overloaded shield is called once, and no other; what is stored is serve
     expect(await response.text()).toBe("old");
     return response.headers.get("cache-status");
   };
-  // At the very first start, a hub grants no lease until another hub has joined. A shard that has never had a lease is
-  // cut off, and serves nothing stale. So wait for a revalidation that lacks `detail=cut-off`.
+  // A shard that has never had a lease serves nothing stale. So wait for a revalidation without `detail=cut-off`.
   await expect.poll(cacheStatus, { timeout: 20_000 }).toMatch(/meridian-shard;fwd=stale;fwd-status=304(?!.*cut-off)/);
   await recorded();
   await order("/overload/shard:enam:0");

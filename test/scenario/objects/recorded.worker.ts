@@ -1,8 +1,12 @@
 // The deployed script with lifted timeouts, which also records each request to a shard or hub, and lets one of them
 // refuse requests as an overloaded object does on the platform, or keep a change waiting. Doors: `/recorded` returns
-// and clears the record; `/overload/NAME`, `/hold/NAME` and `/relieve/NAME`.
+// and clears the record; `/overload/NAME`, `/hold/NAME` and `/relieve/NAME`; `/started` waits out the first start.
 
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
+import { configOf, nodesOf } from "../../../config/rpc/nodes.worker.ts";
+import { regionsOf } from "../../../config/schema/places.ts";
+import type { HubState } from "../../../control-plane/hub/commands.ts";
+import { coversAll } from "../../../control-plane/purge/vector.ts";
 import { liftTimeouts } from "../../../edge/local/lift-timeouts.ts";
 import edge, { Hub as RealHub, Shard as RealShard } from "../../../edge/worker.ts";
 
@@ -14,8 +18,12 @@ let requests: string[] = [];
 const overloaded = new Set<string>();
 const held = new Set<string>();
 
+/** What a hub's heartbeat and a meter request on their own timers. */
+const PERIODIC = ["/time", "/counts"];
+
 function record(name: string | undefined, request: Request): void {
-  requests.push(`${name} ${new URL(request.url).pathname}`);
+  const { pathname } = new URL(request.url);
+  if (!PERIODIC.includes(pathname)) requests.push(`${name} ${pathname}`);
   // The runtime hands the error with these properties to the caller, as production does.
   if (overloaded.has(name ?? "")) throw Object.assign(new Error("Durable Object is overloaded."), { overloaded: true });
 }
@@ -37,10 +45,25 @@ export class Shard extends RealShard {
   }
 }
 
+/** At the first start, hubs purge everything as they join. Resolves once each hub has all those purges. */
+async function untilHubsAgree(env: Environment): Promise<void> {
+  const hubs = regionsOf(configOf(env)).map(nodesOf(env).hub);
+  const stateOf = async (hub) => (await (await hub.fetch("https://hub/state")).json()) as HubState;
+  for (;;) {
+    const states = await Promise.all(hubs.map(stateOf));
+    if (states.every(({ joined, vector }) => joined && states.every((other) => coversAll(vector, other.vector))))
+      return;
+    await scheduler.wait(20);
+  }
+}
+
 export default {
   async fetch(request: Request, env: Environment, ctx: ExecutionContext): Promise<Response> {
     const [, door, name = ""] = new URL(request.url).pathname.split("/");
     switch (door) {
+      case "started":
+        await untilHubsAgree(env);
+        return new Response("done\n");
       case "recorded": {
         const recorded = requests;
         requests = [];
