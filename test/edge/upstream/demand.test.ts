@@ -10,6 +10,7 @@ import { clientToCharge, rankOf, wantedBy } from "../../../edge/upstream/demand.
 import { Slots } from "../../../origin/admission/slots.ts";
 import { fetchHeaders, navigationHeaders, subresourceHeaders } from "../../fixtures/browser-headers.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
+import { UNMARKED_CRAWLERS } from "../../fixtures/user-agents.ts";
 
 const FRESH = { "cache-control": "max-age=600, stale-while-revalidate=60" };
 
@@ -133,6 +134,9 @@ test.each([
   ["the fill of a page", "page", "/tea", {}, "text/html"],
   ["a crawler's request", "crawl", "/tea", { "user-agent": "ExampleBot/1.0" }, undefined],
   ["a crawler in a browser", "crawl", "/tea", { ...navigationHeaders(1), "user-agent": "a crawler" }, undefined],
+  ["GoogleOther's request", "crawl", "/tea", { "user-agent": UNMARKED_CRAWLERS.google }, undefined],
+  ["GoogleOther's request as a phone", "crawl", "/tea", { "user-agent": UNMARKED_CRAWLERS.googleForPhones }, undefined],
+  ["the request of Meta's crawler", "crawl", "/tea", { "user-agent": UNMARKED_CRAWLERS.meta }, undefined],
   ["a crawler's look at its rules", "file", "/robots.txt", { "user-agent": "ExampleBot/1.0" }, undefined],
   ["an app's call", "data", "/tea", { accept: "*/*", "user-agent": "okhttp/4.12.0" }, undefined],
   ["a download", "file", "/tea.pdf", navigationHeaders(1), undefined],
