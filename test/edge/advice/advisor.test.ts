@@ -358,6 +358,15 @@ describe("a refused fill", () => {
     const options = { request: { [name]: "2" }, cause: "fill-differs", needs: [name] };
     expect(linesOf(probed({ "/a": control("max-age=60") }, options))).toContain(line);
   });
+
+  test.each([
+    ["referer", true],
+    ["user-agent", false],
+  ])("that needs %s has a remedy that warns of ending the hotlink protection: %s", (name, warns) => {
+    const options = { request: { [name]: "2" }, cause: "fill-differs", needs: [name] };
+    const advice = probed({ "/a": control("max-age=60") }, options);
+    expect(advice.map(({ price = "" }) => price.includes("ends the origin's hotlink protection"))).toEqual([warns]);
+  });
 });
 
 describe("a cookie", () => {
