@@ -61,3 +61,32 @@ test("a slow page reaches its visitor, although another encoding of it is stored
   end.resolve(undefined);
   expect(await slow).toMatchObject({ status: 200, text: "<p>Tea" });
 });
+
+describe("a route that stores cookies, before a site that starts a session for each guest", () => {
+  const route = { ttl, storeSetCookie: "always" } as const;
+  function site(linkWith: (id: string) => string) {
+    let sessions = 0;
+    return () => {
+      const id = `9f86d081884c7d65${1000 + sessions++}`;
+      return { headers: { ...HTML, "set-cookie": `shop=${id}` }, body: `<a href="${linkWith(id)}">Cart</a>` };
+    };
+  }
+
+  test("gives no two guests a page with the same session, in turn or as a crowd", async () => {
+    const cdn = new TwoTiers(
+      route,
+      site((id) => `https://shop.test/cart?shop=${id}`),
+    );
+    const crowd = await Promise.all(Array.from({ length: 6 }, () => cdn.get("/", BROWSER)));
+    const pages = [...crowd, ...(await inTurn(cdn, 6))];
+    expect(new Set(pages.map(({ text }) => text)).size).toBe(12);
+  });
+
+  test("caches a page without the session's id", async () => {
+    const cdn = new TwoTiers(
+      route,
+      site(() => "/cart"),
+    );
+    expect((await inTurn(cdn, 3)).at(-1)?.cache).toContain(";hit");
+  });
+});
