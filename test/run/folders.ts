@@ -97,7 +97,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "docs/reference/cache-tests.md": ["package/cache-tests"],
   "docs/reference/deploying.md": ["scenario/guides", "package/guide", "package/first-deployment"],
   "docs/reference/migration.md": ["manual/promises", "scenario/guides", "sites/mediawiki"],
-  "docs/reference/own-code.md": ["package/examples", "package/libraries"],
+  "docs/reference/own-code.md": ["package/examples", "package/libraries", "sites/tomcat"],
   "docs/reference/recipes.md": ["manual/promises", "scenario/guides", ...sites("api deployments graphql images nginx")],
   "docs/guide/": ["manual/promises", "package/tasks"],
   "docs/guide/site-rules.md": ["manual/promises", "package/tasks", "sites/staging"],
@@ -107,7 +107,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "docs/guide/video.md": ["manual/promises", "package/tasks", "sites/video"],
 
   "edge/": [...scenarios("overload memory"), ...platform("scenarios objects clock")],
-  "edge/advice/": [...scenarios("top-cookies local/doctor-site test-api"), ...sites("gitit laravel tiddlywiki")],
+  "edge/advice/": [...scenarios("top-cookies local/doctor-site test-api"), ...sites("gitit laravel tiddlywiki tomcat")],
   "edge/action/": [...scenarios("actions guides site-actions waiting-room"), "cost/issuer-outage"],
   "edge/body/": [...scenarios("abandoned compression one-cdn memory"), "platform/scenarios"],
   "edge/changes/": [
@@ -141,6 +141,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...scenarios("own-code own-habits earlier-workers uploads"),
     ...platform("own-code own-habits"),
     "package/examples",
+    "sites/tomcat",
   ],
   "edge/regions/": scenarios("places drain residency"),
   "edge/request/": [
