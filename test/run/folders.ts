@@ -141,6 +141,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...scenarios("own-code own-habits earlier-workers uploads"),
     ...platform("own-code own-habits"),
     "package/examples",
+    "cost/shop-hook",
     "sites/tomcat",
   ],
   "edge/regions/": scenarios("places drain residency"),
