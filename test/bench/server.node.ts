@@ -2,7 +2,7 @@
 // and the bench script in one workerd process. Requests use workerd's own socket, because Miniflare's entry would cost
 // more than the measured code. Everything listens on 127.0.0.1.
 
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { dirname, join, relative, resolve } from "node:path";
@@ -75,12 +75,8 @@ export async function startSubject(
 ): Promise<Subject> {
   const imported = <Module>(path: string): Promise<Module> => import(pathToFileURL(join(checkout, path)).href);
   const { compiledText } = await imported<typeof Compiled>("config/version/compiled.ts");
-  // Earlier releases have the bundler in other folders.
-  const folder = ["local/bundle", "local/prepare", "tools/local/prepare"].find((one) =>
-    existsSync(join(checkout, `control-plane/${one}/bundle.node.ts`)),
-  );
   const { bundleProject, bundleWorker, COMPATIBILITY } = await imported<typeof Bundle>(
-    `control-plane/${folder}/bundle.node.ts`,
+    "control-plane/local/bundle/bundle.node.ts",
   );
   let originRequests = 0;
   const origin = createServer((request, response) => {

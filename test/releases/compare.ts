@@ -6,15 +6,8 @@
 export type Recorded = string | number | boolean | readonly Recorded[] | { readonly [member: string]: Recorded };
 export type RecordedFormats = Readonly<Record<string, Recorded>>;
 
-/** Differences that nodes of earlier releases handle safely although they do not know them, each with the reason. */
-export const UNDERSTOOD: Readonly<Record<string, string>> = Object.fromEntries(
-  ["0.1.0", "35d78f91"].flatMap((release) =>
-    ["/edge-lease", "/edge-lease answer"].map((message) => [
-      `${message} is gone, but nodes of ${release} still use it: keep it until no such node is left`,
-      "An edge that gets no lease sends every request to a shard.",
-    ]),
-  ),
-);
+/** Differences that nodes of the latest release handle safely although they do not know them, each with the reason. */
+export const UNDERSTOOD: Readonly<Record<string, string>> = {};
 
 /** What nodes of `release` or of the present code would misread, each with what to do about it. */
 export function misreadings(release: string, old: RecordedFormats, now: RecordedFormats): string[] {

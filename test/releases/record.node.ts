@@ -1,4 +1,5 @@
 // `npm run record -- release` records what later releases must stay compatible with, for the version in package.json.
+// It deletes the previous release's messages, surface and printed output. What that release stored stays.
 // `npm run record -- surface` renews only its settings, flags, API, exports and metrics, while it is being developed.
 // The formats are recorded last, because they mark the version as released. After that, nothing is recorded again.
 

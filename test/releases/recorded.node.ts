@@ -1,21 +1,23 @@
-// The recorded releases, one file for each.
-// Where two releases share a version, all their records are named by commit: `5392365` and `35d78f91` are 0.1.0, and
-// `9ca3a38d` is the second 0.7.0.
+// The latest release. Only a release has a record of its messages, and only the latest keeps it.
 
 import { readdirSync, readFileSync } from "node:fs";
 import type { RecordedFormats } from "./compare.ts";
 
-/** Releases that are named by their commit, each with the earlier release whose version it shares. */
-const FOLLOWS: Readonly<Record<string, string>> = { "35d78f91": "0.1.0", "9ca3a38d": "0.7.0" };
+/** The record `name` in the folder `part` of this one. */
+export const readRecord = <Content>(part: string, name: string): Content =>
+  JSON.parse(readFileSync(new URL(`./${part}/${name}.json`, import.meta.url), "utf8"));
 
-const placeOf = (release: string): string => (release in FOLLOWS ? `${FOLLOWS[release]}.1` : release);
+/** The names of the records in the folder `part` of this one. */
+export const recordsIn = (part: string): string[] =>
+  readdirSync(new URL(`./${part}/`, import.meta.url)).flatMap((file) => /^(.+)\.json$/.exec(file)?.[1] ?? []);
 
-/** The recorded releases, the latest last. */
-export function recordedReleases(): { readonly release: string; readonly formats: RecordedFormats }[] {
-  const folder = new URL("./", import.meta.url);
-  return readdirSync(folder)
-    .filter((name) => name.endsWith(".json"))
-    .map((name) => name.replace(".json", ""))
-    .sort((a, b) => placeOf(a).localeCompare(placeOf(b), "en", { numeric: true }))
-    .map((release) => ({ release, formats: JSON.parse(readFileSync(new URL(`${release}.json`, folder), "utf8")) }));
+export function latestRelease(): { readonly release: string; readonly formats: RecordedFormats } {
+  const [release, ...more] = recordsIn(".");
+  if (release === undefined || more.length > 0)
+    throw new Error("test/releases/ must have the messages of exactly one release, the latest");
+  return { release, formats: readRecord(".", release) };
 }
+
+/** The page that must name whatever has been removed since the latest release. */
+export const upgradingPage = (): string =>
+  readFileSync(new URL("../../docs/reference/upgrading.md", import.meta.url), "utf8");

@@ -1,5 +1,5 @@
 // `node record.node.ts CHECKOUT NAME` records the keys that a release's commands print, from the port in PORT on.
-// test/scenario/printed.test.ts demands them of every later release. A record is never replaced.
+// test/scenario/printed.test.ts demands them of the next release. A record is never replaced.
 
 import { writeFileSync } from "node:fs";
 import { withRun } from "../release-run.node.ts";

@@ -1,10 +1,9 @@
 // Reads the public surface from a checkout's own modules: settings, commands and flags, the API, exports and metrics.
-// Where a module has moved between releases, its paths are listed with the newest first.
 
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { Command } from "commander";
+import type { Command } from "commander";
 import { type JsonSchema, type Surface, schemaSurface } from "./surface.ts";
 
 interface Body {
@@ -21,43 +20,24 @@ export interface OpenApi {
 }
 
 /** The modules that users import or deploy. */
-const ENTRIES = ["config/schema.ts", "config/schema/schema.ts", "control-plane/client/client.web.ts", "edge/worker.ts"];
+const ENTRIES = ["config/schema/schema.ts", "control-plane/client/client.web.ts", "edge/worker.ts"];
 
 /** The surface of the checkout at this absolute path, whose control API has this description. */
 export async function surfaceOf(checkout: string, api: OpenApi): Promise<Surface> {
-  const { configSchema } = await load(checkout, "config/schema/schema.ts", "config/schema.ts");
-  const { METRICS } = await load(
-    checkout,
-    "config/runtime/metrics/metric-catalogue.ts",
-    "config/metrics/metric-catalogue.ts",
-    "config/metric-catalogue.ts",
-  );
+  const { configSchema } = await load(checkout, "config/schema/schema.ts");
+  const { METRICS } = await load(checkout, "config/runtime/metrics/metric-catalogue.ts");
+  const { buildProgram } = await load(checkout, "control-plane/cli/program.node.ts");
   const metrics = Object.entries<{ kind: string; labels: string[] }>(METRICS);
   return {
     ...schemaSurface("settings", configSchema.toJSONSchema({ io: "input", unrepresentable: "any" }), "input"),
-    ...Object.fromEntries(flagsOf(await programOf(checkout), "command")),
+    ...Object.fromEntries(flagsOf(await buildProgram(), "command")),
     ...apiSurface(api),
     ...Object.fromEntries(exportsOf(checkout)),
     ...Object.fromEntries(metrics.map(([name, { kind, labels }]) => [`${kind} ${name}`, labels.join(" ")])),
   };
 }
 
-function load(checkout: string, ...paths: readonly string[]) {
-  const file = paths.map((path) => join(checkout, path)).find(existsSync);
-  if (file === undefined) throw new Error(`${checkout} has none of ${paths.join(", ")}`);
-  return import(pathToFileURL(file).href);
-}
-
-async function programOf(checkout: string): Promise<Command> {
-  const cli =
-    ["control-plane/tools/cli", "control-plane/cli"].map((path) => join(checkout, path)).find(existsSync) ?? "";
-  if (existsSync(join(cli, "program.node.ts"))) return (await load(cli, "program.node.ts")).buildProgram();
-  const program = new Command();
-  for (const name of readdirSync(join(cli, "commands"))) {
-    if (name.endsWith(".ts")) (await load(cli, `commands/${name}`)).register?.(program);
-  }
-  return program;
-}
+const load = (checkout: string, path: string) => import(pathToFileURL(join(checkout, path)).href);
 
 const flagsOf = ({ options, commands }: Command, place: string): [string, string][] => [
   [place, options.flatMap(({ short, long }) => [short ?? [], long ?? []].flat()).join(" ")],
@@ -90,9 +70,8 @@ function exportsOf(checkout: string): [string, string][] {
     [...read(path).matchAll(/^export (?:(?:type )?\{([^}]*)\}|(default)|(?:async )?\w+ (\w+))/gm)].flatMap(
       ([, list, byDefault, declared]) => (list ?? byDefault ?? declared)?.match(/\w+(?=\s*(?:,|$))/g) ?? [],
     );
-  const entries = ENTRIES.filter((path) => existsSync(join(checkout, path)));
   return [
     ["exports package.json", Object.keys(JSON.parse(read("package.json")).exports ?? {}).join(" ")],
-    ...entries.map((path): [string, string] => [`exports ${path}`, namesIn(path).join(" ")]),
+    ...ENTRIES.map((path): [string, string] => [`exports ${path}`, namesIn(path).join(" ")]),
   ];
 }

@@ -1,4 +1,4 @@
-// A release's public surface as facts that every later release must keep. A fact is a name, or one of these about a
+// A release's public surface as facts that the next release must keep. A fact is a name, or one of these about a
 // member of a JSON Schema:
 //
 //   a:string   it may have this type            a?   users may omit it (input)      a>=1   its least value or length
@@ -66,6 +66,19 @@ export function losses(released: Surface, present: Surface): string[] {
     if (remaining === undefined) return [place];
     return facts.split(" ").flatMap((fact) => (fact === "" || holds(fact, remaining) ? [] : `${place}: ${fact}`));
   });
+}
+
+/** The losses whose name the upgrade page does not have in backticks. */
+export function unannounced(released: Surface, present: Surface, page: string): string[] {
+  const named = new Set(Array.from(page.matchAll(/`"?([^`\n]+?)"?`/g), ([, name]) => name));
+  const nameOf = (loss: string): string | undefined => {
+    const [place = "", fact] = loss.split(": ");
+    if (fact !== undefined) return /[^<>]=(.+)/.exec(fact)?.[1] ?? /[\w-]+/.exec(fact)?.[0];
+    // The members of a removed object go with it, so the outermost one counts.
+    const isAround = (outer: string): boolean => place.startsWith(`${outer}.`) && !(outer in present);
+    return (Object.keys(released).find(isAround) ?? place).match(/[\w-]+/g)?.at(-1);
+  };
+  return losses(released, present).filter((loss) => !named.has(nameOf(loss)));
 }
 
 /** Every place and fact that only one side has: `+ command up: --watch` is new, and `- command up: --port` is gone. */
