@@ -5,12 +5,11 @@ import type { Advice } from "../../config/runtime/explain/advice.ts";
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import { normalizeUrl, partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
-import { HeadersList } from "../http/headers-list.ts";
 import { routeForUrl } from "../request/cache-key.ts";
 import { advise } from "./advisor.ts";
 import { type ObservedMiss, routeOf } from "./evidence.ts";
 import { refusalsIn } from "./hazards.ts";
-import { acceptanceOf, type Exchange, missOf, requestOf } from "./miss.ts";
+import { type Exchange, missOf, requestOf } from "./miss.ts";
 
 /** A tool's request, and the origin's response. */
 export interface Probe extends Omit<Exchange, "route" | "cause">, Pick<ObservedMiss, "needs"> {
@@ -65,7 +64,7 @@ function observedIn(probe: Probe, routes: readonly Route[]): ObservedMiss | unde
   const { needs, isUnsteady, hasFormToken, isFirstVisit, isDelivered, ...exchange } = probe;
   const normal = normalizeUrl(exchange.url);
   if (normal.kind === "invalid" || exchange.cause === "hit") return undefined;
-  const route = routeOf(routes, normal.url, acceptanceOf(HeadersList.from(exchange.request)));
+  const route = routeOf(routes, normal.url);
   if (route === undefined || (isDelivered && hidesCaching(route))) return undefined;
   const miss = missOf({ ...exchange, url: normal.url, route: routeForUrl(route, normal.url) });
   const requests = isFirstVisit ? 0 : 1;

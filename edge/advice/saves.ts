@@ -12,8 +12,7 @@ import { firstFolderOf } from "./patterns.ts";
 /**
  * How a POST, PUT or the like is classified. `save`: by a logged-in user. `no-save`: a guest's form that updates its
  * own page. `public`: any other guest's write, or a login, cart or event stream. `outside`: sent from a page in another
- * folder. `announced`: the origin purges by itself. Release 0.15 also reports `item-save`, and uses `no-save` more
- * widely.
+ * folder. `announced`: the origin purges by itself. Only stored samples have `item-save`.
  */
 const SAVE_KINDS = ["save", "item-save", "public", "no-save", "outside", "announced"] as const;
 
@@ -22,8 +21,8 @@ export interface Save {
   /** The URL that was written to, without its query. */
   readonly url: string;
   /**
-   * If `kind` is `save`: the name of the route that purged the site for the write, or else handled the write. Releases
-   * up to 0.16 do not report it.
+   * If `kind` is `save`: the name of the route that purged the site for the write, or else handled the write. Stored
+   * samples may lack it.
    */
   readonly route?: string;
 }

@@ -1,6 +1,6 @@
-// Finds settings that are valid, but cannot do what their author expects. **Decided: these are warnings.** Earlier releases
-// accepted them, and a path such as `/users/:id` can be meant literally. Each warning says what to write instead. Only
-// commands run these checks, so the Worker carries none of them.
+// Finds settings that are valid, but cannot do what their author expects. **Decided: these are warnings.** Stored
+// versions may have them, and a path such as `/users/:id` can be meant literally. Each warning says what to write
+// instead. Only commands run these checks, so the Worker carries none of them.
 
 import { printable } from "../../runtime/text/printable.ts";
 import type { Report } from "../rules.ts";

@@ -114,15 +114,6 @@ describe("a lifetime", () => {
     expect(route.ttl).toEqual({ pageSeconds: 300, pageStaleSeconds: 3600 });
   });
 
-  test("is not advised again where the route for browsers of an earlier release has one", () => {
-    const when = { fields: { Accept: ["text/html*"] } };
-    const routes = [routeOf({ name: "pages", match: { when }, ttl: { pageSeconds: 300 } }), routeOf()];
-    const probe = { url: "http://site.test/", status: 200, response: Object.entries(HTML), cause: "new", at: 0 };
-    const adviceFor = (request) => adviseOnProbes([{ ...probe, request: Object.entries(request) }], { routes });
-    expect(adviceFor(OPENING)).toEqual([]);
-    expect(adviceFor(BROWSER)).toMatchObject([{ steps: [{ text: "Set on the route all:" }] }]);
-  });
-
   test.each([
     ["/-/healthy", { "content-type": "text/plain" }],
     ["/api/v1/targets", JSON_TYPE],
