@@ -20,7 +20,7 @@ export interface OpenApi {
 }
 
 /** The modules that users import or deploy. */
-const ENTRIES = ["config/schema/schema.ts", "control-plane/client/client.web.ts", "edge/worker.ts"];
+const ENTRIES = ["config/schema.ts", "config/schema/schema.ts", "control-plane/client/client.web.ts", "edge/worker.ts"];
 
 /** The surface of the checkout at this absolute path, whose control API has this description. */
 export async function surfaceOf(checkout: string, api: OpenApi): Promise<Surface> {
