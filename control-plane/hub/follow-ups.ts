@@ -48,10 +48,7 @@ export interface Series extends Pick<OwedChange, "by" | "scopes"> {
   readonly calledAt: EpochMillis;
   /** How many of the purges scheduled for the call at `calledAt` have been made. */
   readonly made: number;
-  /**
-   * The host and its rate limit's token bucket, as of the last purge. Absent in a webhook's schedule. Release 0.16
-   * ignores this field, and assumes a webhook.
-   */
+  /** The host and its rate limit's token bucket, as of the last purge. Absent in a webhook's schedule. */
   readonly saves?: { readonly host: string; readonly bucket: Bucket } | undefined;
 }
 

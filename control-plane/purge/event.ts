@@ -43,7 +43,7 @@ export interface PurgeEvent extends Logged, Requested {
   readonly kind: "purge";
   readonly severity: Severity;
   readonly scopes: readonly Scope[];
-  /** The purge spares immutable files. Nodes of earlier releases forward this member, but still purge those files. */
+  /** The purge spares immutable files. */
   readonly keepImmutable?: true;
   readonly reason?: string;
   readonly idempotencyKey?: string;
@@ -101,7 +101,7 @@ export interface TokenGrant extends TokenRights {
   readonly name: string;
   /** The lower-case hex SHA-256 of the token's text, which is stored nowhere. */
   readonly sha256: string;
-  /** After a rotation: when the token's first secret was created. Releases up to 0.20 do not record it. */
+  /** After a rotation: when the token's first secret was created. Stored events of releases up to 0.20 lack it. */
   readonly firstCreatedAt?: EpochMillis;
   /** When the token becomes valid; at once if absent. */
   readonly validFrom?: EpochMillis;

@@ -1,6 +1,6 @@
 // Purges that spare immutable files. A scope's record lists all its purges, and separately those that also apply to
 // immutable files. Both lists are joined by their maxima, so a purge that spares never hides one that does not, in any
-// order. A record without the second list spares nothing: losing it, as at a node of an earlier release, purges more.
+// order. A record without the second list spares nothing, so losing that list only purges more.
 
 import type { PurgeEvent, Scope } from "./event.ts";
 import type { PurgeTarget } from "./purge-target.ts";

@@ -217,7 +217,7 @@ describe("a hub's start", () => {
   });
 });
 
-test("an earlier release finds a purge of everything in the row of a purge that is too long for it", async () => {
+test("the row of a purge that is too long for it holds a purge of everything", async () => {
   const ledger = ledgerOf("wide", 20_000);
   await ledger("purges=1&padding=2000000");
   const { found } = await ledger("purges=0&sql=SELECT body FROM events WHERE kind = 'purge'");

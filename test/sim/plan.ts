@@ -130,11 +130,8 @@ export type Step = { readonly at: number } & (
   | { readonly kind: "fill-disk"; readonly region: RegionId; readonly for: number }
   /** A deploy that changes the set of regions reaches this region's nodes. */
   | { readonly kind: "configure"; readonly region: RegionId; readonly regions: readonly RegionId[] }
-  /**
-   * A deploy with this `edgeLeaseSeconds` reaches the region's hub, and not yet its other nodes. An `earlier` release
-   * knows nothing of long leases.
-   */
-  | { readonly kind: "deploy-lease"; readonly region: RegionId; readonly seconds: number; readonly release?: "earlier" }
+  /** A deploy with this `edgeLeaseSeconds` reaches the region's hub, and not yet its other nodes. */
+  | { readonly kind: "deploy-lease"; readonly region: RegionId; readonly seconds: number }
   /** A deploy reaches the region's hub. `files` names its routes and origins, and is empty at first. */
   | { readonly kind: "deploy-files"; readonly region: RegionId; readonly files: string }
   /** A deploy with these `key.headers` restarts the region's edges or its shards. */

@@ -35,7 +35,7 @@ export function addCountry(sums: Map<string, CountryCounts>, code: string | unde
   });
 }
 
-/** Adds up the country counts of several pushes, quarters of an hour or regions. Releases up to 0.17 send none. */
+/** Adds up the country counts of several pushes, quarters of an hour or regions. A part may have none. */
 export function sumCountries(parts: readonly { readonly countries?: Countries | undefined }[]): {
   readonly countries?: Countries;
 } {

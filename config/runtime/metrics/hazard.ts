@@ -4,7 +4,7 @@
 
 /**
  * The reasons why a TTL may be unsafe for a URL.
- * - `write`: a guest wrote to the URL. Releases up to 0.15 report `create` instead.
+ * - `write`: a guest wrote to the URL. Stored tops of releases up to 0.15 have `create` instead.
  * - `member-write`: a logged-in visitor wrote to it, or it has a personal name such as `/cart`.
  * - `editor`: a script on the page sent a PUT, PATCH or DELETE.
  * - `denial`, `redirect`: the URL turned a visitor away.

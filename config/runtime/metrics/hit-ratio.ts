@@ -8,7 +8,7 @@ import { type EndingCounts, endingOf } from "./endings.ts";
 export interface HitCounts {
   readonly requests: number;
   readonly hits: number;
-  /** The part of `requests` that no cache could have served. Releases up to 0.22.0 do not count it. */
+  /** The part of `requests` that no cache could have served. Stored counts of releases up to 0.22 lack it. */
   readonly excluded?: number | undefined;
 }
 

@@ -26,13 +26,10 @@ export interface PopularUrl {
   readonly country?: string | undefined;
   /** The name of the route that matched, if it has `when` conditions. */
   readonly route?: string | undefined;
-  /** The request headers that selected the response, as a `variantKey`. Releases up to 0.7.0 do not report it. */
+  /** The request headers that selected the response, as a `variantKey`. */
   readonly variant?: string | undefined;
   readonly requests: number;
-  /**
-   * Set to delete the URL's entry, because its page is gone. `requests` is then 0, so earlier releases ignore this
-   * record.
-   */
+  /** Set to delete the URL's entry, because its page is gone. `requests` is then 0. */
   readonly isGone?: true | undefined;
   /** The response's tags, as concatenated hashes (`tagCode`). */
   readonly tags?: string | undefined;

@@ -180,8 +180,8 @@ export class SqlLog implements EventLog {
         const [by, key] = event.kind === "purge" ? [event.by, event.idempotencyKey ?? null] : [null, null];
         const text = JSON.stringify(event);
         bytes += text.length;
-        // The placeholder for an event that is too long for its row, which only a purge or a version can be. An earlier
-        // release reads it instead, and so purges everything, or refuses the version.
+        // The placeholder for an event that is too long for its row, which only a purge or a version can be. Read
+        // without its parts, it purges everything, or is an invalid version.
         const short = event.kind === "version" ? { ...event, settings: "" } : { ...event, scopes: [EVERYTHING] };
         const body = this.#parts.rowFor([hub, counter], text, short);
         // A version is audited without its settings: the audit log never shows them, and has no room for so many.

@@ -1,8 +1,6 @@
 // Stores texts of a hub's log that may not fit into a row, which the platform limits to 2 MB (Cloudflare, "Limits" of
-// Durable Objects). Such a text is stored in parts, and its own row has a placeholder, the stand-in. **Decided: the
-// database's format stays the same**, so that a deployment can be rolled back. A text that fits stays in its row, and
-// earlier releases ignore the table and read the stand-in (docs/reference/upgrading.md). Call all methods that write
-// within the transaction of that row.
+// Durable Objects). Such a text is stored in parts, and its own row has a placeholder, the stand-in. A text that fits
+// stays in its row. Call all methods that write within the transaction of that row.
 
 /** The maximum size of a value in one SQLite row. The platform allows 2 MB, including the other columns. */
 export const ROW_BYTES = 1_900_000;
@@ -75,7 +73,7 @@ export class TextParts {
   }
 
   #write(owner: PartsOwner, encoded: Uint8Array): void {
-    // Deletes leftover parts first: an earlier release may have deleted only the text's row.
+    // Deletes leftover parts first: a stored log of an earlier release may have parts without their row.
     this.#sql.exec("DELETE FROM parts WHERE name = ? AND number = ?", ...owner);
     for (let part = 0; part * ROW_BYTES < encoded.length; part++) {
       const body = encoded.slice(part * ROW_BYTES, (part + 1) * ROW_BYTES);

@@ -3,8 +3,8 @@
 // settings, and logs the version's end when it starts with the old ones again. A hub trusts only its own change of
 // settings: a version under other settings may belong to a deployment that has yet to arrive.
 // **Decided: the end is logged only when the old settings return.** Otherwise the first new hub of a gradual deployment
-// would take an applied access rule from all old ones. Releases up to 0.17.0 note nothing, so their versions end at
-// once.
+// would take an applied access rule from all old ones. Stored logs of releases up to 0.17 have no notes, so their
+// versions end at once.
 
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { COMPILED, type VersionId } from "../../../config/runtime/version.ts";

@@ -146,8 +146,8 @@ export const isUsable = (head: RowHead, policy: Policy): boolean =>
   (head.response.policy === versionOf(policy) || differsOnlyForCookies(head, policy)) && !hasMoved(head, policy);
 
 /**
- * Whether a row's policy differs from `policy` only in having `storeSetCookie: "explicit"`, the default of release
- * 35d78f91. Rows with `Set-Cookie` never qualify.
+ * Whether a row's policy differs from `policy` only in having `storeSetCookie: "explicit"`, as in rows that the first
+ * releases stored by default. Rows with `Set-Cookie` never qualify.
  */
 const differsOnlyForCookies = ({ response }: RowHead, policy: Policy): boolean =>
   response.policy === versionOf({ ...policy, storeSetCookie: "explicit" }) &&

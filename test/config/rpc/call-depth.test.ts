@@ -15,7 +15,7 @@ const TOO_DEEP = "Subrequest depth limit exceeded. This request recursed through
 interface Rules {
   readonly countsBy?: "newest request" | "cause";
   readonly alarmMillis?: number;
-  /** Whether calls report their depth. Those of earlier releases do not. */
+  /** Whether calls report their depth. */
   readonly reports?: boolean;
 }
 

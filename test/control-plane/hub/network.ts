@@ -80,8 +80,6 @@ export class Network {
   versionError: string | undefined;
   /** What the deployed routes of hubs that start from now on say, by region. Hubs have no heartbeat unless it is given here. */
   readonly deployed = new Map<RegionId, Partial<HubSetup>>();
-  /** Regions whose hubs are of a release without long leases, which drops claims. */
-  readonly withoutClaims = new Set<RegionId>();
   /** Takes the touches of shards by hubs that start from now on. */
   touch: HubPorts["shards"]["touch"];
   /** Links that are cut, as "from>to". */
@@ -243,13 +241,12 @@ export class Network {
       counts: async () => this.counts,
       peers: {
         exchange: async (to, request) => {
-          const dropped = this.withoutClaims.has(to) || this.withoutClaims.has(region) ? { claims: undefined } : {};
-          const message = messages.exchange.parse(copy({ ...request, ...dropped }));
+          const message = messages.exchange.parse(copy(request));
           const response = await this.#call(region, to, "exchange", lives, HUB_LIMITS.peerTimeoutMillis, async (hub) =>
             hub.exchange(message),
           );
           this.carried += request.events.length + response.events.length;
-          return responseSchemas.exchange.parse(copy({ ...response, ...dropped }));
+          return responseSchemas.exchange.parse(copy(response));
         },
         await: async (to, request) => {
           const message = messages.await.parse(copy(request));

@@ -51,7 +51,7 @@ describe("a hub that starts after a pause", () => {
     expect(await atOnce(network)).toEqual(LEASE);
   });
 
-  test("lets a shard of an earlier release wait for its lease", async () => {
+  test("lets a sync without `atOnce` wait for its lease", async () => {
     const network = await paused(50_000);
     expect(await network.finish(network.hub("weur").sync(SYNC))).toMatchObject(LEASE);
   });

@@ -1,5 +1,5 @@
-// Purges that spare immutable files, in a purge set: with other purges in any order, through other nodes, through nodes
-// of earlier releases, and when the set is folded.
+// Purges that spare immutable files, in a purge set: with other purges in any order, through other nodes, in records
+// without `ofImmutable`, and when the set is folded.
 
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
@@ -44,7 +44,7 @@ function setOf(events: readonly PurgeEvent[], set = new PurgeSet()): PurgeSet {
 
 const asText = (delta: PurgeDelta): PurgeDelta => JSON.parse(JSON.stringify(delta));
 
-/** What a node of an earlier release passes on, or stores. */
+/** Records without `ofImmutable`, as earlier releases have stored them. */
 const throughEarlierRelease = (delta: PurgeDelta): PurgeDelta => ({
   ...delta,
   records: delta.records.map(({ scope, soft, hard }) => ({ scope, soft, hard })),
@@ -95,7 +95,7 @@ test("a file is checked against the purges that do not spare it, however they ar
   );
 });
 
-test("a node of an earlier release purges files too, and so does a node that hears from it", async () => {
+test("a record without `ofImmutable` purges files too, also at a node that receives it", async () => {
   await fc.assert(
     fc.property(anyEvents, anySeen, (events, seen) => {
       const delta = throughEarlierRelease(setOf(events).deltaSince({}));

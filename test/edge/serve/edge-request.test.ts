@@ -81,7 +81,7 @@ test("an open breaker's error that arrives after its lease does not send the req
 test.each([
   [{ "cf-mitigated": "challenge" }, 1],
   [{}, 0],
-])("a 403 with %j from a shard of an earlier release causes %i requests from the edge", async (sent, requests) => {
+])("a 403 with %j that a shard has not flagged causes %i requests from the edge", async (sent, requests) => {
   const cacheStatus = ["meridian-shard;fwd=uri-miss;fwd-status=403;detail=private"];
   const meta = { v: 1, answered: { outcome: "miss", by: "origin" }, cacheStatus, timings: {} };
   const headers = HeadersList.from(Object.entries(sent));

@@ -53,8 +53,8 @@ test.each(REGIONS_OF_TEST)("the first tag in %s ends the warnings, and the quest
 
 test.each<[string, () => Promise<Response>]>([
   ["cannot be reached", () => Promise.reject(new TypeError("connection refused"))],
-  ["is of a release without the question", async () => new Response(null, { status: 404 })],
-  ["began under such a release", async () => Response.json({ v: 1, tags: "unknown" })],
+  ["responds with 404", async () => new Response(null, { status: 404 })],
+  ["does not know its tags", async () => Response.json({ v: 1, tags: "unknown" })],
 ])("a meter that %s prevents the warning, not the purge", async (_name, respond) => {
   const world = await Deployment.start();
   stubTags(world, "apac", respond);

@@ -249,19 +249,6 @@ describe("a hub permits long leases", () => {
     expect(await permitted(network, "apac")).toBe(LONG);
   });
 
-  test("not beside a hub of an earlier release, before or after", async () => {
-    const network = await met(THREE);
-    deploy(network, LONG, ["apac", "weur"]);
-    network.withoutClaims.add("enam");
-    expect(await permitted(network, "apac")).toBeUndefined();
-    network.withoutClaims.clear();
-    await network.run(CLAIM_RETRY_MILLIS);
-    expect(await permitted(network, "apac")).toBe(LONG);
-    network.withoutClaims.add("enam");
-    await network.run(LIMITS.hearingMillis);
-    expect(await permitted(network, "apac")).toBeUndefined();
-  });
-
   test("not if a hub that knew it has lost its log before the last one responded", async () => {
     const regions: RegionId[] = [...THREE, "sam", "oc"];
     const network = await met(regions);

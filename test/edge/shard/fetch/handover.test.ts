@@ -78,7 +78,7 @@ test("a near visitor's file hardly waits, but a fill keeps its usual timeout", (
 
 test.each<[string, FetchOptions]>([
   ["a page", PAGE],
-  ["a file from an edge of an earlier release", { context: { colo: undefined } }],
+  ["a file from an edge that names no data centre", { context: { colo: undefined } }],
   ["a file from an unknown data centre", { context: { colo: "???" } }],
 ])("the scout for %s leaves the shield at once", (_, options) => {
   expect(timeoutOf(options, 100)).toBe(0);

@@ -182,7 +182,7 @@ test("a new isolate neither shortens nor prolongs the distrust", async () => {
 });
 
 test.each([
-  ["of an earlier release", undefined],
+  ["whose stored record has no time", undefined],
   ["whose clock is years ahead", epochMillis(Date.UTC(2040, 0, 1))],
 ])("a purge from a hub %s counts from its arrival", async (_, at) => {
   const world = new ShardWorld().joined();
