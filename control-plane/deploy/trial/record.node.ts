@@ -15,7 +15,7 @@ export interface TrialRecord {
   readonly project: string;
   /** The options of `deploy` and `undeploy` for this trial, such as `--trial --env staging`. */
   readonly options: string;
-  /** Which project folder deployed the trial. Releases up to 0.22 did not record that. */
+  /** Which project folder deployed the trial. Records that releases up to 0.22 stored do not say. */
   readonly owner: "this-folder" | "another-folder" | "unknown";
 }
 
