@@ -2,7 +2,7 @@
 // relay responds to their requests. Sent lines stay until they are half of the file, which is then replaced in one
 // step. So a crash loses nothing that was acknowledged, and at worst repeats some purges. All calls are synchronous, so
 // no purge can arrive while the file is being replaced. The file's modification time is set to the arrival of its
-// oldest unsent purge: earlier releases would read lines with a timestamp as damaged.
+// oldest unsent purge, because the stored lines have no timestamp.
 
 import {
   closeSync,
