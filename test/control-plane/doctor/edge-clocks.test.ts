@@ -21,7 +21,7 @@ test.each([
   ["responses too slow to tell", [reading("a", 0), reading("b", 4_000, { took: 3_000 })], /^warning: .* were slow/],
   ["one isolate", [reading("a", 0), reading("a", 0)], /^warning: .* no two isolates/],
   ["two data centres", [reading("a", 0), reading("b", 9_000, { colo: "GIG" })], /^warning: .* no two isolates/],
-  ["a release that has no such probe", [], /^warning: .* no edge told its time/],
+  ["edges that do not respond", [], /^warning: .* no edge told its time/],
 ])("doctor evaluates %s", (_what, readings, expected) => {
   const { severity, detail } = checkEdgeClocks(readings);
   expect(`${severity}: ${detail}`).toMatch(expected);
