@@ -17,7 +17,7 @@ export function underOwnRoute(config: Config, request: TierRequest): TierRequest
   const { method, context } = request;
   const named = routeNamed(config, context.route);
   const route = named ?? ownRoute(config, context.content?.method ?? method, context.url);
-  if (route === undefined || route.origin !== (context.origin ?? route.origin)) return undefined;
+  if (route === undefined || route.origin !== context.origin) return undefined;
   return route === named ? request : { ...request, context: { ...context, route: route.name } };
 }
 

@@ -18,7 +18,7 @@ const checked = validate({
 if (checked.kind === "invalid") throw new Error("the test's configuration is invalid");
 const { config } = checked;
 
-const routeOf = (route: string, url: string, origin?: string): string | undefined =>
+const routeOf = (route: string, url: string, origin = "shop"): string | undefined =>
   underOwnRoute(config, {
     method: "GET",
     headers: new HeadersList(),
