@@ -48,7 +48,7 @@ export function longLeases(chance: Chance): Partial<Plan> {
   // By then, new logs no longer wait for leases of earlier ones.
   const leasedAt = 1.2 * length + 20_000;
   const at = leasedAt + 100;
-  const others = chance.pick(["same", "usual", "usual", "usual"] as const);
+  const others = chance.pick(["same", "usual", "usual", "unaware"] as const);
   const steps: Step[] = [
     ...several(3, chance, leasedAt - 12_000, leasedAt - 9_000),
     ...[8_000, 6_000, 4_000, 1_500].map((ago, index) => ({ ...requestAt(leasedAt - ago), object: index + 1 })),
@@ -68,7 +68,12 @@ export function longLeases(chance: Chance): Partial<Plan> {
   const from = chance.is(0.5) ? purgedAt + 2_500 : ends - 1_000;
   steps.push(purges(purgedAt, chance.pick([NEAR, FAR, FAR]), chance), ...several(2, chance, from, ends + 200));
   if (chance.is(0.3)) steps.push(requestAt(ends + chance.between(0, 12_000)));
-  if (others === "usual") steps.push(...[FAR, THIRD].map((region) => deploy(0, region, 1)));
+  if (others !== "same") steps.push(...[FAR, THIRD].map((region) => deploy(0, region, 1)));
+  // The hub gets the setting just after it is cut off. It may still grant leases, but cannot announce long ones.
+  if (others === "unaware") {
+    const cutOff: Step = { at: leasedAt - 400, kind: "isolate", region: NEAR, for: 100_000 };
+    steps.push(deploy(0, NEAR, 1), cutOff, deploy(leasedAt - 300, NEAR, seconds));
+  }
   // If every log is lost, only the deployed configuration tells of earlier leases.
   const isAllLost = steps.filter(({ kind }) => kind === "lose-disk").length === ALL.length;
   return {
