@@ -1,4 +1,4 @@
-// Warns if the configuration's active version protects routes more strictly than the deployed configuration does.
+// Warns if the configuration's active version has dropped a deployed server, or has other guards than the deployed ones.
 
 import { ROUTES } from "../api/routes.ts";
 import type { ApiClient } from "../operations/client.node.ts";
