@@ -122,7 +122,7 @@ export class Network {
     site.life++;
     site.up = true;
     const { logLimits } = this;
-    const usable = { compiled: "compiled", errorOf: () => this.versionError };
+    const usable = { compiled: "compiled", errorOf: () => this.versionError, guardChangeOf: () => undefined };
     const setup = { region, regions, shards: 2, usable, ...(logLimits === undefined ? {} : { logLimits }) };
     site.hub = new HubCore(
       { ...setup, heartbeatFor: millis(0), ...this.deployed.get(region) },

@@ -117,7 +117,7 @@ describe("a version and a deployment", () => {
   /** Restarts hubs with these files. Nobody calls them. */
   async function deploy(network: Network, compiled: string, regions = REGIONS): Promise<void> {
     for (const region of regions) {
-      network.deployed.set(region, { usable: { compiled, errorOf: () => undefined } });
+      network.deployed.set(region, { usable: { compiled, errorOf: () => undefined, guardChangeOf: () => undefined } });
       network.evict(region);
     }
     await network.run(1_000);
