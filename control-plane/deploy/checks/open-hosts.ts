@@ -27,6 +27,15 @@ function routesFor(host: string, { routes, aliases }: Config): Route[] {
     .filter(({ actions }) => !actions?.redirect?.hosts?.from.includes(host));
 }
 
+const isForProduction = ({ environment = "production" }: PlatformSettings): boolean => environment === "production";
+
+/**
+ * Whether one of the newly routed hosts is staging's, and reaches an origin without a password. **Decided: production's
+ * further hosts get only the warning**, because most sites have two names.
+ */
+export const opensStaging = (taken: readonly string[], settings: PlatformSettings, config: Config): boolean =>
+  !isForProduction(settings) && describeOpenHosts(taken, taken, settings, config).length > 0;
+
 /**
  * Warns if newly routed hosts (`taken`) expose an origin under a further name, which the zone's rules may not cover.
  * `all`: this environment's site hosts.
@@ -37,7 +46,7 @@ export function describeOpenHosts(
   settings: PlatformSettings,
   config: Config,
 ): string[] {
-  const isProduction = (settings.environment ?? "production") === "production";
+  const isProduction = isForProduction(settings);
   const served = new Map(all.map((host) => [host, routesFor(host, config)]));
   const isShared = (name: string, host: string): boolean =>
     host.startsWith("*") ||

@@ -39,6 +39,7 @@ export async function servedAccount(): Promise<{
 /** What a Worker has besides Meridian's code and objects, or instead of them. */
 export interface Uploaded {
   readonly variables?: Readonly<Record<string, string>>;
+  readonly secrets?: Readonly<Record<string, string>>;
   readonly script?: string;
   /** Meridian's own script, which comes with its objects. */
   readonly release?: string;
@@ -48,14 +49,14 @@ export interface Uploaded {
 /** Makes a new version of the Worker `cdn` live, and returns its id. */
 export function putVersion(
   cloud: StandInAccount,
-  { variables = {}, script, release = "", migration }: Uploaded = {},
+  { variables = {}, secrets = {}, script, release = "", migration }: Uploaded = {},
 ): string {
   const bindings = [
     ...(script === undefined ? ["SHARD", "HUB"] : []).map((name) => ({ type: "durable_object_namespace", name })),
     ...Object.entries(variables).map(([name, text]) => ({ type: "plain_text", name, text })),
   ];
   const metadata = { main_module: "worker.js", bindings };
-  const version = { id: randomUUID(), script: script ?? release, wasm: {}, metadata, secrets: {}, migration };
+  const version = { id: randomUUID(), script: script ?? release, wasm: {}, metadata, secrets, migration };
   const { versions = [], deployments = [] } = cloud.workers.get("cdn") ?? {};
   cloud.workers.set("cdn", {
     versions: [...versions, version],
