@@ -1,11 +1,12 @@
-// The deployed script on virtual time, after `config apply` has added a password. A new isolate begins with the deployed
+// The deployed script on virtual time, with a password that 0.26 had applied. A new isolate begins with the deployed
 // configuration, which has none. It learns of the version only from the shard's reply, which already has the content.
 // Large files and an image's sizes reach the client by their own ways, and each must stop for that version.
 
 import { describe, expect, test } from "vitest";
 import { scriptOf } from "./isolate.node.ts";
-import { ReconfiguredSite, SECRETS } from "./reconfigured-site.node.ts";
+import { ReconfiguredSite, SECRETS, storeGuardsLikeEarlierHubs } from "./reconfigured-site.node.ts";
 
+storeGuardsLikeEarlierHubs();
 const start = await scriptOf();
 const MEMBER = { authorization: `Basic ${btoa(`team:${SECRETS.PASSWORD}`)}` };
 const FILM = { "content-type": "video/mp4", "accept-ranges": "bytes" };

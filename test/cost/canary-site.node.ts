@@ -145,6 +145,12 @@ export class CanarySite {
     return { region: accepted.trial.region, hasPassed, reason: state.changes[0].reason };
   }
 
+  /** Applies a version without a canary, and waits until it is in force. */
+  async applyAtOnce(settings: Settings): Promise<void> {
+    await this.#call("config/versions", { ...settings, canary: "none" });
+    await this.pass(POLL_MILLIS);
+  }
+
   async #call(path: string, body?: object) {
     const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
     const init = body === undefined ? { headers } : { headers, method: "POST", body: JSON.stringify(body) };

@@ -1,5 +1,6 @@
 // What the check of `meridian deploy` does to the regions' disks, with the deployed script on virtual time. The platform
 // restarts hubs and shards in any order. test/package/residency.test.ts has the real command.
+// An applied residency is one that 0.26 had stored.
 
 import { expect, test } from "vitest";
 import { withSiteActions } from "../../config/schema/site-actions.ts";
@@ -7,8 +8,10 @@ import { compiledText } from "../../config/version/compiled.ts";
 import { neverCachedRoutes, settingsText, unchangedRoutes, withSettings } from "../../config/version/settings.ts";
 import { scriptOf } from "./isolate.node.ts";
 import { FREE } from "./platform.node.ts";
+import { storeGuardsLikeEarlierHubs } from "./reconfigured-site.node.ts";
 import { DATA_CENTRES, SlowSite } from "./slow-site.node.ts";
 
+storeGuardsLikeEarlierHubs();
 const start = await scriptOf(undefined, `export { matchOfRegions } from "./edge/serve/regions-deployment.worker.ts";`);
 
 const OPEN = [{ name: "all", origin: "site" }];

@@ -43,7 +43,7 @@ function statusAt({ hostname, pathname }: URL): number {
 }
 
 const withRoutes = (...routes: Settings["routes"]): Settings => ({ ...DEPLOYED, routes });
-const blocking = (...addresses: string[]): Settings => ({ ...DEPLOYED, actions: { access: { deny: { addresses } } } });
+const withOrigins = (origins: object): Settings => ({ ...DEPLOYED, origins: { ...DEPLOYED.origins, ...origins } });
 
 const [MOVED_PATH, CLOSED_PATH] = ["/moved/1", "/closed/1"];
 const RULES = [
@@ -75,21 +75,22 @@ const withRules = (settings: Settings): Settings => ({
 /** A `ruinous` version breaks most pages, and a `bad` one only the shop, which has two page views in five. */
 type Quality = "good" | "bad" | "ruinous";
 
+/** No version changes a guard or leaves a path without a route, because the control API refuses those. */
 const VERSIONS: readonly (readonly [string, Quality, Settings])[] = [
   ["a TTL", "good", withRoutes(API, SHOP, { ...SITE, ttl: { defaultSeconds: 600 } })],
   ["a header", "good", withRoutes(API, SHOP, { ...SITE, actions: { response: { set: { "X-Note": "new" } } } })],
   ["a new route", "good", withRoutes(API, SHOP, { ...routeTo("site", ["/blog/*"]), name: "blog" }, SITE)],
   ["a redirect", "good", { ...DEPLOYED, actions: { redirect: { paths: [{ from: "/blog/1", to: "/blog/2" }] } } }],
-  ["a block of few visitors", "good", blocking("192.0.2.0/24")],
+  ["a generous rate limit", "good", { ...DEPLOYED, actions: { rateLimit: { requests: 1_000, perSeconds: 60 } } }],
   ["a misspelt path", "bad", withRoutes(API, routeTo("shop", ["/shpo/*"]), SITE)],
-  ["a failing origin", "bad", { ...DEPLOYED, origins: { ...DEPLOYED.origins, shop: originAt("broken") } }],
-  ["a misspelt host", "ruinous", withRoutes({ ...SITE, match: { hosts: ["ww.site.test"] } })],
+  ["a failing origin", "bad", withOrigins({ shop: originAt("broken") })],
+  ["swapped origins", "ruinous", withOrigins({ site: originAt("shop"), shop: originAt("site") })],
   [
     "a wrong rewrite",
     "ruinous",
     withRoutes(API, SHOP, { ...SITE, actions: { rewrite: [{ from: "/*", to: "/v2/*" }] } }),
   ],
-  ["a block of all visitors", "ruinous", blocking("192.0.2.0/24", "198.51.100.0/24")],
+  ["a failing server for all pages", "ruinous", withOrigins({ site: originAt("broken"), shop: originAt("broken") })],
 ];
 
 /** A page, and what the browser requests if the page works. `at` is relative to `config apply`. */

@@ -1,11 +1,12 @@
 // A site on virtual time whose owner changes its one route, by `config apply` or by a deployment.
 // The origin sends pictures, and the Worker has an Images binding (image-site.node.ts).
 
+import { fileURLToPath } from "node:url";
 import { withSiteActions } from "../../config/schema/site-actions.ts";
 import { compiledText } from "../../config/version/compiled.ts";
 import { neverCachedRoutes, settingsText, unchangedRoutes, withSettings } from "../../config/version/settings.ts";
 import { ImageSite } from "./image-site.node.ts";
-import type { StartIsolate } from "./isolate.node.ts";
+import { replaceModule, type StartIsolate } from "./isolate.node.ts";
 
 /** The Worker's secrets. */
 export const SECRETS = { PASSWORD: "green-tea", URL_KEY: "key-one" };
@@ -18,6 +19,15 @@ const configWith = ({ platform }: Site, route: object): object => ({
   ...platform.parts.config,
   routes: [{ name: "all", origin: "site", ...route }],
 });
+
+/**
+ * Lets the hubs that start later store a version with other guards than the deployed ones, as those of 0.26 did. Such a
+ * version stays in use after an upgrade.
+ */
+export function storeGuardsLikeEarlierHubs(): void {
+  const path = fileURLToPath(new URL("../../config/version/deployed-guards.ts", import.meta.url));
+  replaceModule(path, { guardChanges: () => [] });
+}
 
 /** `config apply` on the first deployment, as the control API sends it to a hub. */
 export async function applyRoute(site: Site, route: object): Promise<void> {

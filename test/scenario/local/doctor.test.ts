@@ -83,19 +83,18 @@ it("a BAN at the site's address becomes a warning that names the relay", async (
   });
 });
 
-it("a version that closes a route is a warning, until it is rolled back", async () => {
+it("a version that drops a server is a warning, until it is rolled back", async () => {
   const { origins, routes } = (await cdn.api("/v1/config/versions/0")).json as ConfigInput;
   const file = join(folder, "running.json");
   await writeFile(file, JSON.stringify({ origins, routes, regions: { weur: {}, enam: {}, apac: {} } }));
   const warnings = async () =>
     (await doctor("--config", file, ...ONE_FILE)).results.filter(({ check }) => check === "protection");
-  const actions = { access: { deny: { countries: ["XX"] } } };
-  const closed = { name: "closed", match: { paths: ["/closed"] }, origin: routes[0]?.origin, actions };
-  await cdn.api("/v1/config/versions", { origins, routes: [closed, ...routes], canary: "none" });
+  const moved = JSON.parse(JSON.stringify(origins).replaceAll("127.0.0.1", "localhost"));
+  expect((await cdn.api("/v1/config/versions", { origins: moved, routes, canary: "none" })).status).toBe(202);
   expect(await warnings()).toMatchObject([
     {
       severity: "warning",
-      detail: expect.stringContaining("Route: closed (access"),
+      detail: expect.stringContaining("sends requests away from a server"),
       advice: expect.stringContaining("restart npx meridian up"),
     },
   ]);
