@@ -108,6 +108,21 @@ describe("a version", () => {
     const refusal = await network.finish(network.hub("apac").rollout.apply(command()));
     expect(refusal).toMatchObject({ code: "version-replaced" });
   });
+
+  test("is refused by a hub whose deployment has other guards, and is not logged", async () => {
+    const network = await joined();
+    const usable = {
+      compiled: "compiled",
+      errorOf: () => undefined,
+      guardChangeOf: () => "the route admin is removed",
+    };
+    network.deployed.set("apac", { usable });
+    network.evict("apac");
+    await network.run(1_000);
+    const refusal = await network.finish(network.hub("apac").rollout.apply(command()));
+    expect(refusal?.detail).toMatch(/^the route admin is removed\. .*npx meridian deploy$/);
+    expect(network.hub("apac").rollout.state().versions).toEqual([]);
+  });
 });
 
 describe("a version and a deployment", () => {
