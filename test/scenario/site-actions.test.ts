@@ -19,11 +19,12 @@ const guard = (name: string, path: string, actions: object) => ({
   origin: "shop",
   actions,
 });
+const GUARD = { access: { allow: { countries: ["DE", "FR"], addresses: ["203.0.113.0/24"] } } };
 const config = defineConfig({
   origins: { shop: { url: projectConfig.origins.shop?.url ?? "" } },
   regions: { weur: {} },
   actions: {
-    access: { allow: { countries: ["DE", "FR"], addresses: ["203.0.113.0/24"] } },
+    ...GUARD,
     redirect: { hosts: { from: ["tea.example"], to: "www.tea.example" } },
     response: { set: { "X-Frame-Options": "DENY" } },
   },
@@ -63,15 +64,19 @@ afterAll(async () => {
 const run = (register: typeof registerConfig, ...args: string[]): Promise<CommandRun> =>
   runCommand(register, args, { environment: { MERIDIAN_API: cdn.control.api, MERIDIAN_TOKEN: cdn.control.token } });
 
-async function apply(settings: object): Promise<void> {
+function tryToApply(settings: object): Promise<CommandRun> {
   const file = join(mkdtempSync(join(folder, "file-")), "settings.json");
   writeFileSync(file, JSON.stringify({ ...settings, origins }));
-  const { exit, out, err } = await run(registerConfig, "config", "apply", file, "--canary", "none");
+  return run(registerConfig, "config", "apply", file, "--canary", "none");
+}
+
+async function apply(settings: object): Promise<void> {
+  const { exit, out, err } = await tryToApply(settings);
   expect(exit ?? 0, out + err).toBe(0);
 }
 
 const statusOf = async (path: string, from = "DE"): Promise<number> => (await cdn.fetch(WWW + path, { from })).status;
-const ADDED = { name: "added", match: { paths: ["/products/3"] }, origin: "shop" };
+const ADDED = { name: "added", match: { hosts: ["www.tea.example"], paths: ["/products/3"] }, origin: "shop" };
 
 test("a visitor must pass the site's guard and the route's, unless the route switches the site's off", async () => {
   const statuses = (path: string) => Promise.all(["DE", "FR", "US"].map((from) => statusOf(path, from)));
@@ -112,38 +117,49 @@ test("an explanation says where each action comes from", async () => {
 });
 
 test("routes that are applied alone get the site's actions, from a file and from a script", async () => {
-  await apply({ routes: [ADDED] });
-  expect([await statusOf("/products/3"), await statusOf("/products/3", "US")]).toEqual([200, 403]);
+  const markedWith = (mark: string) => [
+    { ...ADDED, actions: { response: { set: { "X-Mark": mark } } } },
+    ...config.routes,
+  ];
+  const seen = async (from: string): Promise<string> => {
+    const { status, headers } = await cdn.fetch(`${WWW}/products/3`, { from });
+    return `${status} ${headers.get("x-mark")} ${headers.get("x-frame-options")}`;
+  };
+  await apply({ routes: markedWith("file") });
+  expect([await seen("DE"), await statusOf("/products/3", "US")]).toEqual(["200 file DENY", 403]);
   const headers = { authorization: `Bearer ${cdn.control.token}`, "content-type": "application/json" };
-  const body = JSON.stringify({ origins, routes: [{ name: "all", origin: "shop" }], canary: "none" });
+  const body = JSON.stringify({ origins, routes: markedWith("script"), canary: "none" });
   expect((await fetch(`${cdn.control.api}/v1/config/versions`, { method: "POST", headers, body })).status).toBe(202);
-  await expect.poll(() => statusOf("/")).toBe(200);
+  await expect.poll(() => seen("DE")).toBe("200 script DENY");
+  expect(await statusOf("/products/3", "US")).toBe(403);
+});
+
+test("a whole configuration without the site's guard is refused, and the site stays closed", async () => {
+  const routes = config.routes.filter(({ name }) => name !== "open");
+  const { exit, out, err } = await tryToApply({ ...config, routes, actions: undefined });
+  expect(exit).toBeGreaterThan(0);
+  expect(out + err).toMatch(/access.*deploy/s);
   expect(await statusOf("/", "US")).toBe(403);
 });
 
-test("a whole configuration without actions removes them, and a rollback brings them back", async () => {
-  await apply({ ...config, actions: undefined });
-  expect(await statusOf("/", "US")).toBe(200);
+test("a whole configuration without the site's other actions removes them, and a rollback brings them back", async () => {
+  const header = async () => (await cdn.fetch(`${WWW}/`, { from: "DE" })).headers.get("x-frame-options");
+  await apply({ ...config, actions: GUARD });
+  expect(await header()).toBeNull();
   await run(registerConfig, "config", "rollback", "0");
-  expect(await statusOf("/", "US")).toBe(403);
+  expect(await header()).toBe("DENY");
 });
 
 test("the site's rate limit counts the requests of all routes, also of one with a higher limit of its own", async () => {
   const rate = (requests: number) => ({ rateLimit: { requests, perSeconds: 86_400 } });
-  await apply({
-    actions: rate(2),
-    routes: [
-      { ...ADDED, actions: rate(100) },
-      { name: "all", origin: "shop" },
-    ],
-  });
+  await apply({ actions: { ...GUARD, ...rate(2) }, routes: [{ ...ADDED, actions: rate(100) }, ...config.routes] });
   expect([await statusOf("/"), await statusOf("/products/3"), await statusOf("/products/3")]).toEqual([200, 200, 429]);
 });
 
 test("the site has one waiting room, whose pass holds on every route", async () => {
-  await apply({ actions: { waitingRoom: { visitorsPerMinute: 1 } }, routes: [ADDED, { name: "all", origin: "shop" }] });
+  await apply({ actions: { ...GUARD, waitingRoom: { visitorsPerMinute: 1 } }, routes: [ADDED, ...config.routes] });
   const inside = cdn.visitor();
-  expect((await inside.fetch(`${WWW}/`)).status).toBe(200);
+  expect((await inside.fetch(`${WWW}/`, { from: "DE" })).status).toBe(200);
   expect(await statusOf("/products/3")).toBe(503);
-  expect((await inside.fetch(`${WWW}/products/3`)).status).toBe(200);
+  expect((await inside.fetch(`${WWW}/products/3`, { from: "DE" })).status).toBe(200);
 });
