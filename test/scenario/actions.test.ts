@@ -37,6 +37,7 @@ const tokenFor = (claims: Record<string, unknown>): Promise<string> =>
     .setExpirationTime("5m")
     .sign(privateKey);
 const PAGES = [{ statuses: [403, 404, 429, "5xx" as const], body: "<h1>Our own {{status}}</h1><p>{{request-id}}</p>" }];
+// The rewrites give guarded pages second paths, so most routes are marked as exceptions.
 const input = defineConfig({
   origins: { shop: { url: "http://127.0.0.1:8799", shield: "enam" } },
   regions: { enam: {}, weur: {} },
@@ -48,7 +49,7 @@ const input = defineConfig({
       name: "guarded",
       match: { paths: ["/products/1*"] },
       origin: "shop",
-      actions: { access: { deny: { countries: ["KP"], addresses: ["127.0.0.2"] } }, errorPages: PAGES },
+      actions: { access: { deny: { countries: ["KP"], addresses: ["127.0.0.2"] } }, jwt: false, errorPages: PAGES },
     },
     {
       name: "talk",
@@ -56,13 +57,17 @@ const input = defineConfig({
       origin: "shop",
       mode: "bypass",
       websocket: true,
-      actions: { access: { deny: { addresses: ["127.0.0.2"] } }, rewrite: [{ from: "/talk/*", to: "/ws" }] },
+      actions: {
+        access: { deny: { addresses: ["127.0.0.2"] } },
+        jwt: false,
+        rewrite: [{ from: "/talk/*", to: "/ws" }],
+      },
     },
     {
       name: "limited",
       match: { paths: ["/products/2*"] },
       origin: "shop",
-      actions: { rateLimit: { requests: 3, perSeconds: 600 } },
+      actions: { rateLimit: { requests: 3, perSeconds: 600 }, jwt: false },
     },
     {
       name: "signed",
@@ -75,6 +80,8 @@ const input = defineConfig({
       match: { paths: ["/api/*"] },
       origin: "shop",
       actions: {
+        access: false,
+        jwt: false,
         rewrite: [{ from: "/api/*", to: "/products/*" }],
         cors: { origins: ["https://app.example"], methods: ["GET", "PUT"], credentials: true },
       },
@@ -83,13 +90,17 @@ const input = defineConfig({
       name: "staff",
       match: { paths: ["/staff/*"] },
       origin: "shop",
-      actions: { jwt: { ...ISSUER, claims: { role: ["staff"] } }, rewrite: [{ from: "/staff/*", to: "/*" }] },
+      actions: {
+        jwt: { ...ISSUER, claims: { role: ["staff"] } },
+        access: false,
+        rewrite: [{ from: "/staff/*", to: "/*" }],
+      },
     },
     {
       name: "crawlers",
       match: { when: { fields: { "User-Agent": ["*GPTBot*"] } } },
       origin: "shop",
-      actions: { redirect: { paths: [{ from: "/products/*", to: "/robots.txt" }] } },
+      actions: { access: false, jwt: false, redirect: { paths: [{ from: "/products/*", to: "/robots.txt" }] } },
     },
     {
       name: "echo",
@@ -97,6 +108,7 @@ const input = defineConfig({
       origin: "shop",
       key: { country: true, device: true },
       actions: {
+        jwt: false,
         request: {
           remove: ["Cookie"],
           set: { "X-Country": { client: "country" }, "X-Site": "shop" },
@@ -109,6 +121,8 @@ const input = defineConfig({
       name: "pages",
       origin: "shop",
       actions: {
+        access: false,
+        jwt: false,
         redirect: { paths: [{ from: "/product/*", to: "/products/*", status: 301 }] },
         response: { set: { "X-Content-Type-Options": "nosniff" }, remove: ["Cache-Tag", "ETag"] },
         errorPages: PAGES,

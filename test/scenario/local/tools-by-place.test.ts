@@ -47,7 +47,7 @@ beforeAll(async () => {
         docs: { url: await serve("docs"), place: "weur" },
       },
       routes: [
-        { name: "docs", match: { hosts: ["docs.test"] }, origin: "docs" },
+        { name: "docs", match: { hosts: ["docs.test"] }, origin: "docs", actions: { access: false } },
         { name: "prices", match: { paths: ["/prices"] }, origin: "us", key: { country: true } },
         { name: "german", match: { paths: ["/terms"], when: { countries: ["DE"] } }, origin: "docs" },
         {
