@@ -8,7 +8,8 @@ import { layersOf } from "../../../config/schema/site-actions.ts";
 import { validateStored } from "../../../config/schema/validate.ts";
 import { guardChanges } from "../../../config/version/deployed-guards.ts";
 import { passwordsFor } from "../../../edge/action/password.ts";
-import type { RouteSubject } from "../../../edge/route/match-route.ts";
+import { readingsOf } from "../../../edge/route/folded-path.ts";
+import { matchRoute, type RouteSubject } from "../../../edge/route/match-route.ts";
 import { chooseRoute, guardsBySlash } from "../../../edge/route/protected-route.ts";
 
 // A longer search: SEED=2 EDITS=20000 npx vitest run random-guard-edits
@@ -128,11 +129,25 @@ function changedRequest(version: Config, deployed: Config): object | undefined {
     const [before, after] = [demandsOf(deployed, request), demandsOf(version, request)];
     // A node that misses the version serves nothing there.
     if (before === after || before === "unrouted") continue;
+    if (isRespelled(request, version, deployed) || isRespelled(request, deployed, version)) continue;
     if (after === "unrouted" || ![before, after].includes("ambiguous")) return { request, before, after };
     if ([before, after].includes("") && isGuardedAmbiguity(before === "" ? version : deployed, request))
       return { request, before, after };
   }
   return undefined;
+}
+
+/**
+ * Whether `config` serves the request as another spelling of a route's exact path, such as `/A/` for `/a/`, and `other`
+ * demands just as much for that path. Both then give the page to the same visitors.
+ */
+function isRespelled(request: RouteSubject, config: Config, other: Config): boolean {
+  const choice = chooseRoute(config.routes, request, "strict");
+  if (choice.kind !== "route" || choice.route === matchRoute(config.routes, request)) return false;
+  const readings = (path: string): string[] => [...readingsOf(path)].map((reading) => reading.toLowerCase());
+  return (choice.route.match.paths ?? [])
+    .filter((path) => readings(path).some((reading) => readings(request.path).includes(reading)))
+    .some((path) => demandsOf(other, { ...request, path }) === demandsOf(config, request));
 }
 
 /** Whether a guard is among the reasons for which a request is ambiguous. Two routes that bypass the cache are enough. */

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { Deployment } from "../deployment.ts";
 
 const shop = { url: "https://shop.example" };
-const route = { name: "all", origin: "shop", actions: { access: { deny: { countries: ["US"] } } } };
+const route = { name: "all", origin: "shop", ttl: { defaultSeconds: 5 } };
 const REMOVED = { origins: { shop: { ...shop, idleTimeoutSeconds: 0 } }, routes: [{ ...route, edgeCopies: false }] };
 const PRESENT = { origins: { shop }, routes: [{ ...route, edgeCache: "never" }] };
 
