@@ -105,7 +105,13 @@ describe("an origin that routes without unescaping", () => {
   const denied = { actions: { access: { deny: { countries: ["DE"] } } } };
 
   test.each([
-    ["another route protects", [open, { name: "rest", origin: "shop", ...denied }]],
+    [
+      "another route protects",
+      [
+        { ...open, actions: { access: false } },
+        { name: "rest", origin: "shop", ...denied },
+      ],
+    ],
     ["another route keeps out of the cache", [open, { name: "rest", origin: "shop", mode: "bypass" }]],
     ["belongs to another origin", [open, { name: "rest", origin: "api" }]],
     ["no route exposes", [open]],
