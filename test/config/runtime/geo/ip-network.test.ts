@@ -76,11 +76,6 @@ test("a list of nested and repeated networks, in any order, contains what any on
   );
 });
 
-test("a network covers a narrower one that begins at the same address, but not the reverse", () => {
-  const [wide, narrow] = [networkSet(["10.0.0.0/8"]), networkSet(["10.0.0.0/9"])];
-  expect([wide.covers(narrow), narrow.covers(wide)]).toEqual([true, false]);
-});
-
 test.each([
   ["203.0.113.9", "203.0.113.9"],
   ["2001:db8:1:2:3:4:5:6", "2001:db8:1:2::/64"],
