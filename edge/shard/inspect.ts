@@ -15,6 +15,7 @@ import { tagsOf } from "../http/tags.ts";
 import { variantKey } from "../http/vary.ts";
 import { reasonIn } from "../images/stand-in.ts";
 import { keyOf, routeOfRequest } from "../request/cache-key.ts";
+import { isForAllAgents } from "../request/withheld.ts";
 import { learnedFrom } from "../sharing/comparisons.ts";
 import { lastReason } from "../sharing/hit-for-pass.ts";
 import type { Entry } from "../store/entry.ts";
@@ -89,7 +90,8 @@ export function inspect(
   const { route } = shardRequest;
   const { headers } = shardRequest.request;
   const candidates = store.variantsOf(shardRequest);
-  const matches = ({ vary, variant }: HeldVariant): boolean => variantKey(vary, headers) === variant;
+  const matches = ({ vary, variant, entry }: HeldVariant): boolean =>
+    variantKey(vary, headers) === variant && !isForAllAgents(route, entry.response.headers, vary);
   const stored = candidates.map((candidate): StoredVariant => {
     const { response, body, segments, target, seen } = candidate.entry;
     const { status, freshness } = response;

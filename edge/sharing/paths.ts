@@ -58,6 +58,8 @@ export function learnOfPath(
   switch (observation.kind) {
     case "private": {
       const { response, visitor, isHtml } = observation;
+      // Visitors with `_ga` share the guests' record. That `Vary: Cookie` refuses them says nothing about guests.
+      if (response.reason === "cookie" && !visitor.hasOwnCookie) return known;
       const isNewEvidence =
         markersFor(before.markers, visitor).length === 0 &&
         ["success", "held"].includes(response.weight) &&
