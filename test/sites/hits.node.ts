@@ -10,7 +10,7 @@ import { travel, type Ways } from "./visitors.node.ts";
 const MIN_SHARE = 0.95;
 
 /** Whether the origin lets shared caches reuse a response without revalidation (RFC 9111 sections 3 and 4.2). */
-function isCacheable(status: number, headers: IncomingHttpHeaders, pages: PageLifetime): boolean {
+function isCacheable(status: number, headers: IncomingHttpHeaders): boolean {
   const control = String(
     headers["meridian-cdn-cache-control"] ?? headers["cdn-cache-control"] ?? headers["cache-control"] ?? "",
   );
@@ -19,11 +19,8 @@ function isCacheable(status: number, headers: IncomingHttpHeaders, pages: PageLi
   const seconds = (/s-maxage=(\d+)/.exec(control) ?? /max-age=(\d+)/.exec(control))?.[1];
   if (seconds !== undefined) return Number(seconds) > 0;
   if (headers.expires !== undefined) return Date.parse(headers.expires) > Date.parse(headers.date ?? "");
-  return headers["last-modified"] !== undefined || pages === "from-route";
+  return headers["last-modified"] !== undefined;
 }
-
-/** With `from-route`, responses without any caching header count too, because `init` gives them a lifetime. */
-type PageLifetime = "from-origin" | "from-route";
 
 /**
  * Two visitors browse through Meridian. The first one returns with the same cookies and an empty browser cache, and
@@ -32,7 +29,6 @@ type PageLifetime = "from-origin" | "from-route";
 export async function expectHitsOnReturn(
   { browser, direct, through }: Ways,
   browse: (page: Page) => Promise<unknown>,
-  pages: PageLifetime = "from-origin",
 ): Promise<string[]> {
   const cacheable: string[] = [];
   const misses: string[] = [];
@@ -52,7 +48,7 @@ export async function expectHitsOnReturn(
       const path = url.slice(through.length);
       const origin = await request(direct + path, { headers: await response.request().allHeaders(), reset: true });
       await origin.body.dump();
-      if (!isCacheable(origin.statusCode, origin.headers, pages)) continue;
+      if (!isCacheable(origin.statusCode, origin.headers)) continue;
       cacheable.push(path);
       const status = response.headers()["cache-status"] ?? "no Cache-Status";
       if (!/meridian-\w+;hit/.test(status)) misses.push(`${path}: ${status}`);

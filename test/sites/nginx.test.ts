@@ -1,4 +1,4 @@
-// A static site on real nginx, behind the configuration that `init` writes and behind the recipe for static sites.
+// A static site on real nginx, behind what `init --cache-pages` writes and behind the recipe for static sites.
 // Its pages have no `Cache-Control`, and its assets only a `max-age`.
 
 import { createHash, randomBytes } from "node:crypto";
@@ -70,7 +70,7 @@ const download = (
   );
 
 describe.each<[name: string, start: typeof meridianBefore]>([
-  ["what init writes", meridianBefore],
+  ["what init --cache-pages writes", (site, port) => meridianBefore(site, port, ["--cache-pages"])],
   ["the recipe", (site, port) => meridianWith(recipeConfiguration("A static site", site), port)],
 ])("with %s", (_name, startMeridian) => {
   let nginx: Nginx;

@@ -1,4 +1,4 @@
-// Real WordPress with the recipe's plugin, behind the configuration that `init` writes. A WordPress has one address,
+// Real WordPress with the recipe's plugin, behind what `init --cache-pages` writes. A WordPress has one address,
 // and journeys change its content. So there are two equal installations: one is visited directly, and the other has
 // the CDN's address.
 
@@ -29,7 +29,7 @@ beforeAll(async () => {
   return origin.stop;
 });
 beforeAll(async () => {
-  cdn = await meridianBefore(origin.url, ports.cdn);
+  cdn = await meridianBefore(origin.url, ports.cdn, ["--cache-pages"]);
   return cdn.stop;
 });
 beforeAll(async () => {

@@ -35,7 +35,8 @@ async function siteBehind({ files = "max-age=60", footer = "", challenges }: Zon
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-const init = async (zone: Zone) => runCommand(register, ["init", await siteBehind(zone), "--print"]);
+const init = async (zone: Zone, ...flags: readonly string[]) =>
+  runCommand(register, ["init", await siteBehind(zone), "--print", ...flags]);
 
 async function doctor(zone: Zone): Promise<string> {
   const results = checkOrigins(await originInfo({ shop: originSchema.parse({ url: await siteBehind(zone) }) }));
@@ -43,7 +44,7 @@ async function doctor(zone: Zone): Promise<string> {
 }
 
 test.each(["max-age=14400", "public, max-age=14400"])("the zone's %s is not taken for the server's", async (files) => {
-  const { out, err } = await init({ files });
+  const { out, err } = await init({ files }, "--cache-pages");
   expect(err).toMatch(/^Zone: +Cloudflare responds/m);
   expect(err).toMatch(/^Unknown: +\/site.css \(Cloudflare hides/m);
   expect(err).toMatch(/warning: \/site.css: .*Browser Cache TTL.*Respect Existing Headers/);
@@ -53,7 +54,7 @@ test.each(["max-age=14400", "public, max-age=14400"])("the zone's %s is not take
 });
 
 test("another lifetime from the zone's cache may be the zone's too, so files get their route", async () => {
-  const { out, err } = await init({ files: "max-age=3600" });
+  const { out, err } = await init({ files: "max-age=3600" }, "--cache-pages");
   expect(err).toMatch(/^Cached: +\/site.css \(.*Cloudflare may have raised that/m);
   expect(err).not.toContain("warning:");
   expect(out).toContain("fileSeconds: 300");
