@@ -5,8 +5,10 @@ import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { TracedResponse } from "../../../config/runtime/metrics/traced-response.ts";
 import { instant } from "../../../config/runtime/units.ts";
+import type { TokenRecord } from "../../access/access.ts";
 import { EXAMPLES } from "../examples.ts";
 import { adviceListSchema } from "./advice-schema.ts";
+import { shownUrl } from "./shown-url.ts";
 
 /** The tiers, in order from the client to the origin. */
 const TIERS = ["edge", "shard", "shield"] as const;
@@ -28,7 +30,7 @@ export const tracedRequestSchema = z
   .strictObject({
     requestId: z.string(),
     method: z.string(),
-    url: z.string(),
+    url: z.string().meta({ description: "Without the scope `admin`, `…` replaces what looks like a secret" }),
     route: z.string(),
     responses: z.array(tracedSchema).min(1).meta({ description: "The tier that served the client comes first" }),
     advice: adviceListSchema,
@@ -70,4 +72,14 @@ export function tracedRequest(found: readonly FoundResponse[]): TracedRequest | 
       };
     }),
   };
+}
+
+/** A trace as `token` may see it. On a route with `showKey`, `Cache-Status` repeats the URL as a part of the key. */
+export function shownTrace(token: TokenRecord, traced: TracedRequest): TracedRequest {
+  const shown = (url: string): string => shownUrl(token, url);
+  const responses = traced.responses.map((response) => ({
+    ...response,
+    cacheStatus: response.cacheStatus.map((member) => member.replace(/https?:\/\/[^\s"]+/g, shown)),
+  }));
+  return { ...traced, url: shown(traced.url), responses };
 }
