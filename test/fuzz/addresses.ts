@@ -150,7 +150,12 @@ export const ADDRESSES: readonly Target[] = [
       must(resolveOrigin(origins, originPath(route, path), "global-fetch").kind === "target", "no origin takes:", path);
     }
     const target = purgeTarget(url, []);
-    must(target.prefixes.length <= 2 * SCOPE_DEPTH + 1 && target.hosts.length <= SCOPE_DEPTH + 1, "has many targets");
+    // A page's data has its own prefixes and the page's.
+    const paths = target.pages === undefined ? 1 : 2;
+    must(
+      target.prefixes.length <= paths * (2 * SCOPE_DEPTH + 1) && target.hosts.length <= SCOPE_DEPTH + 1,
+      "has many targets",
+    );
     for (const named of [normal.url, normal.url.slice(normal.url.indexOf("//")), text]) {
       must(canonicalUrls(config.routes)(named).includes(url), "a purge does not cover what it names:", named, url);
     }

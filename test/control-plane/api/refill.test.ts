@@ -56,6 +56,15 @@ describe("a refill fetches the most requested matching URLs, in the regions that
   });
 });
 
+test("a page's refill fetches its data and its campaign links, and no other page's", async () => {
+  const world = await Deployment.start();
+  const own = ["/tea", "/tea/_payload.json", "/tea?utm_source=letter"];
+  const popular = [...own, "/teapot/_payload.json", "/tea?page=2"].map((path) => page(path, 3));
+  world.requested("weur", popular);
+  await purged(world, { urls: [`${SHOP}/tea`], refill: 9 });
+  expect(visitsIn(world)).toEqual(own.map((path) => `weur ${path}`));
+});
+
 test("a quiet site's single requests count for a day, and recent ones count more", async () => {
   const world = await Deployment.start();
   world.requested("weur", [page("/morning", 1), page("/rush", 100)]);
