@@ -219,10 +219,11 @@ describe("what looks like an item and is not taken gets a warning with its place
     [`url,n\n${H}/a,1\n,2`, /^line 3 .*is empty/],
     [`Handle,Title,Image Src\nhat,Hat,\ntea,Tea,${H}/a\ntea,,`, /^line 2 .*is empty.* 1 more/],
     [`url,h1\n${H}/a,Host: example`, /^line 2, column "h1" \("Host: example"\): .*may be a title/],
-    [`url,more\n${H}/a,tag:x\n${H}/a,Hats\n${H}/a,tag:y`, /^line 2, column "more" .*The list has 1 more like it$/],
+    [`url,more\n${H}/a,tag: x\n${H}/a,Hats\n${H}/a,tag: y`, /^line 2, column "more" .*The list has 1 more like it$/],
     [`url,note\n${H}/a,see ${H}/b`, /^line 2, column "note" .*no whole URL/],
-    [`url,image\n${H}/a,img/a.jpg`, /^line 2, column "image" .*no whole URL/],
-    [`url,image\n${H}/a,h.test/a.jpg`, /^line 2, column "image" .*no whole URL/],
+    [`url,image\n${H}/a,h.test/my file.jpg`, /^line 2, column "image" .*not taken.*no whole URL/],
+    [`url,title\n${H}/a,tag:café`, /^line 2, column "title" .*may be a title/],
+    [`url,query\n${H}/a,shoes\n${H}/a,host:h.test`, /^line 3, column "query" .*may be a title/],
     [`url,image\n${H}/a,${H}/*.jpg`, /^line 2, column "image" .*no pattern/],
     [`url,de\n${H}/a,\nb.html,${H}/a`, /^line 3, column "url" /],
     [`Pages of ${H}/b\nurl,n\n${H}/a,1`, /^line 1 .*no whole URL/],
@@ -234,6 +235,17 @@ describe("what looks like an item and is not taken gets a warning with its place
     const list = readList(text, { site: H });
     expect(shown(list)).toEqual(["/a"]);
     expect(warned(list)).toMatch(warning);
+  });
+
+  test.each([
+    ["img/a.jpg", "/img/a.jpg"],
+    ["h.test/a.jpg", "/a.jpg"],
+  ])("%s, which is purged at the root of its row's site, and not prefetched", (cell, path) => {
+    for (const text of [`url,image\n${H}/a,${cell}`, `image,url\n${cell},${H}/a`]) {
+      expect(read(text, {}).toSorted()).toEqual(["/a", path]);
+      expect(warned(readList(text))).toMatch(/^line 2, column "image" .*from the root of its row's site/);
+      expect(shown(readUrls(text))).toEqual(["/a"]);
+    }
   });
 
   test("two URLs without a line end between them, which a purge takes both", () => {
@@ -271,6 +283,28 @@ test("a path is on the site before it in its row, but never on a referrer's", ()
   expect(read(`site,path\n${H},/a`, {})).toContain("/a");
   expect(read(`${H}/a /b`, {})).toEqual(["/a", "/b"]);
   expect(refused("referrer,path\nhttps://search.test/,/a", {})).toMatch(/write the whole URL/);
+});
+
+test("a path before its row's URL is on that row's site, which only adds a reading", () => {
+  const text = `image,page\n/a.jpg,${H}/a\n/b.jpg,https://de.test/b`;
+  expect(read(text, {})).toEqual(["/a.jpg", "/a", "https://de.test/b.jpg", "https://de.test/b"]);
+  expect(read(text)).toEqual(expect.arrayContaining(["/b.jpg", "https://de.test/b.jpg"]));
+  expect(read(`site,image,page\nhttps://img.test,/a.jpg,${H}/a`, {})).toContain("https://img.test/a.jpg");
+  expect(read(`[{"image":"/a.jpg","url":"${H}/a"}]`, {})).toEqual(["/a.jpg", "/a"]);
+});
+
+test.each([
+  ["a column of titles", `url,title\n${H}/a,Hats\n${H}/a,CELL`],
+  ["a table without a heading", `${H}/a,Hats\n${H}/a,CELL`],
+  ["titles before the URLs", `Hats\t${H}/a\nCELL\t${H}/a`],
+  ["JSON records", `[{"url":"${H}/a","title":"Hats"},{"url":"${H}/a","title":"CELL"}]`],
+])("in %s, an exact tag or prefix counts, and no host does", (_where, text) => {
+  const beside = (cell: string): string[] =>
+    read(text.replace("CELL", cell)).filter((scope) => !scope.startsWith("/a"));
+  expect(beside("tag:tea")).toEqual(["tag tea"]);
+  expect(beside(`prefix:${H}/blog/`)).toEqual([`prefix ${H}/blog/`]);
+  for (const title of ["host:h.test", "Tag:tea", "tag: tea", "tag:tea for two"])
+    expect(beside(title), title).toEqual([]);
 });
 
 describe("JSON", () => {
