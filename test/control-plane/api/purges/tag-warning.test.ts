@@ -33,6 +33,23 @@ test("a purge by tag warns if no region has had a tag, and the signature covers 
   expect(checkSignature({ ...receipt, warnings: undefined }, keys).kind).toBe("not-signed");
 });
 
+test.each([
+  ["a page", "page", true],
+  ["data", "other", true],
+  ["only a file", "file", false],
+])("a second warning needs a hit for more than files, and a region had one for %s", async (_what, content, follows) => {
+  const world = await Deployment.start();
+  const counters = {
+    "meridian_requests_total|shard|hit|2xx|all": 1,
+    [`meridian_content_requests_total|${content}|yes`]: 1,
+  };
+  world.measure("apac", { counters });
+  const second = follows ? [{ code: "untagged-pages", detail: expect.stringContaining("by URL") }] : [];
+  expect(await warningsOf(world.purge(BY_TAG))).toEqual([...WARNED, ...second]);
+  world.meter("enam").ledger.noteTags();
+  expect(await warningsOf(world.purge(BY_TAG))).toBeUndefined();
+});
+
 test("a dry run and Cloudflare's call warn too, and a purge without tags does not", async () => {
   const world = await Deployment.start();
   expect(await warningsOf(world.purge({ ...BY_TAG, dryRun: true }))).toEqual(WARNED);
