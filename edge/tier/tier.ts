@@ -121,7 +121,7 @@ export const timeOnTheWay = ({ meta, requestAt, responseAt }: UpstreamResponse):
 /** Why there is no response, as reported to the client (RFC 9457, RFC 9209). */
 export interface UpstreamFailure {
   readonly kind: "failure";
-  readonly status: 408 | 502 | 503 | 504 | 508;
+  readonly status: 400 | 408 | 502 | 503 | 504 | 508;
   readonly code: string;
   readonly detail: string;
   /** The error type for `Proxy-Status` (RFC 9209). */

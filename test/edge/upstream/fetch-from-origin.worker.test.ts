@@ -82,3 +82,39 @@ test("a certificate's challenge, which has shown no password, does not reach a b
   });
   expect(result).toMatchObject({ kind: "failure", proxyError: "proxy_configuration_error" });
 });
+
+test.each([
+  ["no Kerberos ticket, even if an edge has admitted it", "Negotiate YIIDAAYGKwYBBQUC", ["a"], "kerberos-login"],
+  ["other logins", "Basic YW5uOnRlYQ==", ["a", "b"], "origin-connection-refused"],
+])("a backup without the setting kerberos gets %s", async (_, authorization, expected, code) => {
+  const validation = validate({
+    origins: { a: { url: "http://a.test", kerberos: "per-request", backups: ["b"] }, b: { url: "http://b.test" } },
+    regions: { weur: {} },
+    routes: [{ name: "all", origin: "a" }],
+  });
+  if (validation.kind === "invalid") expect.unreachable();
+  const { config } = validation;
+  const asked: string[] = [];
+  const clientOf = (name: string) => {
+    const request = async () => {
+      asked.push(name);
+      return originFailure("connection_refused");
+    };
+    return { name, readiness: () => "ready", request } as unknown as WorkerOriginClient;
+  };
+  const headers = HeadersList.from([["authorization", authorization]]);
+  const request = { ...REQUEST, headers, context: { ...REQUEST.context, passes: true } };
+  const result = await fetchFromOrigin(
+    request,
+    config.routes[0] as never,
+    {
+      config,
+      counters: new Counters("test", "weur"),
+      clientOf,
+      readerOf: () => expect.unreachable(),
+      waitUntil: () => undefined,
+    } as never,
+  );
+  expect(asked).toEqual(expected);
+  expect(result).toMatchObject({ kind: "failure", code });
+});
