@@ -233,6 +233,7 @@ describe("a prefetch", () => {
       "the origin gives it no TTL, or sends max-age=0 or no-cache",
     ],
     ["/site/translated?vary=Accept-Language", "it varies by Accept-Language"],
+    ["/site/sniffed?vary=User-Agent", "it varies by User-Agent"],
   ])("of %s says why browsers may miss: %s", async (path, detail) => {
     const lines = await prefetch({ urls: [url(path)], regions: ["weur"] });
     expect(lines[1]).toMatchObject({ kind: "visited", detail: expect.stringContaining(detail) });
