@@ -3,6 +3,7 @@
 // whole schema before it serves its first request.
 
 import type { BuiltEnvironment } from "../deployment/environments.ts";
+import { withoutWaiver } from "../schema/residency-waiver.ts";
 import type { Config, ConfigInput } from "../schema/schema.ts";
 import { asOwn } from "../schema/site-actions.ts";
 import { validate } from "../schema/validate.ts";
@@ -24,8 +25,9 @@ export interface CompiledConfig {
 export function compiledText(written: unknown): string {
   const result = validate(written);
   if (result.kind === "valid") {
+    const input = written as ConfigInput;
     return JSON.stringify({
-      written: written as ConfigInput,
+      written: { ...input, routes: input.routes.map(withoutWaiver) },
       config: withAddresses({ ...result.config, routes: result.config.routes.map(asOwn) }),
     } satisfies CompiledConfig);
   }

@@ -6,10 +6,20 @@ import { stripTypeScriptTypes } from "node:module";
 import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
 import example from "../../../config/example.config.ts";
-import type { Config } from "../../../config/schema/schema.ts";
+import type { Config, ConfigInput } from "../../../config/schema/schema.ts";
 import { layersOf } from "../../../config/schema/site-actions.ts";
 import { type Validation, validate, validateStored } from "../../../config/schema/validate.ts";
-import { withNewSettings, withSettings } from "../../../config/version/settings.ts";
+import { settingWarnings } from "../../../config/schema/warnings/warnings.ts";
+import { compiledText } from "../../../config/version/compiled.ts";
+import { guardChanges } from "../../../config/version/deployed-guards.ts";
+import {
+  nameOfCompiled,
+  settingsText,
+  withAddresses,
+  withNewSettings,
+  withSettings,
+} from "../../../config/version/settings.ts";
+import { asWritten } from "../../../control-plane/operations/written-settings.ts";
 import { chooseRoute } from "../../../edge/route/protected-route.ts";
 import { passwordsAt } from "../../../edge/route/route-password.ts";
 import { readTree } from "../../tidy/source-tree.ts";
@@ -279,16 +289,54 @@ describe("a route before a residency", () => {
     ]);
   });
 
-  test("loads with the residency that the error offers", () => {
-    const residency = JSON.parse(
-      /write residency: (\[.*?\])/.exec(errorsOf({ routes: [AUDIO, RECORDS, ALL] }))?.[1] ?? "",
-    );
-    expect(residency.toSorted()).toEqual(["eeur", "enam", "weur"]);
-    expect(residencyAt([{ ...AUDIO, residency }, RECORDS, ALL], "/records/a")).toEqual(["weur"]);
+  const RESIDENT = { ...ALL, residency: ["weur"] };
+  const PLAIN = written({ routes: [AUDIO, RESIDENT] }) as ConfigInput;
+  const WAIVED = written({ routes: [{ ...AUDIO, residency: false }, RESIDENT] }) as ConfigInput;
+  const configOf = (result: Validation): Config =>
+    result.kind === "valid" ? result.config : expect.fail(textOf(result));
+
+  test.each([{}, { websocket: true }, { mode: "bypass" }])("with %j loads once it follows the error", (more) => {
+    const route = { ...AUDIO, ...more };
+    expect(errorsOf({ routes: [route, RESIDENT] })).toContain("write residency: false on this route");
+    const routes = [{ ...route, residency: false }, RESIDENT];
+    expect(["/a.mp3", "/a"].map((path) => residencyAt(routes, path))).toEqual([undefined, ["weur"]]);
   });
 
-  test("loads if it is for WebSockets, which no residency allows", () => {
-    expect(errorsOf({ routes: [{ ...at("chat", "/records/chat"), websocket: true }, RECORDS] })).toBe("");
+  test("is no exception because another route is one", () => {
+    const routes = [{ ...AUDIO, residency: false }, at("files", "/files/*"), RESIDENT];
+    expect(errorsOf({ routes })).toMatch(/^routes\[1\]\.match: .*avoid the residency/);
+  });
+
+  test("loads with a residency of its own", () => {
+    expect(errorsOf({ routes: [{ ...AUDIO, residency: ["enam"] }, RESIDENT] })).toBe("");
+  });
+
+  test("with residency: false is deployed, stored and hashed as it is without", () => {
+    const plain = configOf(validateStored(PLAIN));
+    expect(compiledText(WAIVED)).toBe(JSON.stringify({ written: PLAIN, config: withAddresses(plain) }));
+    expect(settingsText(WAIVED)).toBe(settingsText(PLAIN));
+    expect(nameOfCompiled(WAIVED)).toBe(nameOfCompiled(PLAIN));
+    expect(guardChanges(configOf(validate(WAIVED)), plain)).toEqual([]);
+  });
+
+  test("can be applied again as it is stored, but cannot be added by a version", () => {
+    const changesFrom = (deployed: Config) =>
+      guardChanges(configOf(withNewSettings(deployed, settingsText(WAIVED))), deployed);
+    expect(changesFrom(configOf(validate(WAIVED)))).toEqual([]);
+    expect(changesFrom(configOf(validate(written({ routes: [RESIDENT] }))))).not.toEqual([]);
+  });
+
+  test("keeps residency: false in the settings that the local run compiles", () => {
+    const config = configOf(validate(WAIVED));
+    expect(textOf(validate({ ...config, ...asWritten(config, WAIVED, config) }))).toBe("");
+  });
+
+  test("with a condition gets no warning once it has residency: false", () => {
+    const tester = { name: "tester", match: { when: { countries: ["DE"] } } };
+    const warningsWith = (residency: unknown) =>
+      settingWarnings(configOf(validate(written({ routes: [{ ...tester, residency }, RESIDENT] })))).join();
+    expect(warningsWith(["enam"])).toContain("avoid the residency");
+    expect(warningsWith(false)).toBe("");
   });
 });
 
