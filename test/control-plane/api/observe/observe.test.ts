@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import type { Explanation } from "../../../../config/runtime/explain/explanation.ts";
 import { kilometres, millis } from "../../../../config/runtime/units.ts";
+import { validate } from "../../../../config/schema/validate.ts";
 import { Deployment } from "../deployment.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: answers are checked against their schemas in openapi.test.ts.
@@ -50,15 +51,21 @@ test("a region can be drained and undrained, even if its hub is down", async () 
 });
 
 test("a drain names the routes that no other region may serve, by the configuration in use", async () => {
-  const world = await Deployment.start();
+  const settingsWith = (name: string) => ({
+    origins: { shop: { url: "http://127.0.0.1:8799" } },
+    routes: [
+      { name, match: { paths: ["/eu/*"] }, origin: "shop", residency: ["weur"] },
+      { name: "all", origin: "shop" },
+    ],
+  });
+  const deployed = validate({ ...settingsWith("deployed"), regions: { enam: {}, weur: {}, apac: {} } });
+  if (deployed.kind === "invalid") throw new Error(JSON.stringify(deployed.errors));
+  const world = await Deployment.start({ config: deployed.config, writtenConfig: deployed.config });
   const drain = async (region: string) =>
     (await bodyOf(await world.request(`/v1/regions/${region}/drain`, { as: "regions", method: "POST" })))
       .unservedRoutes;
-  const routes = [
-    { name: "eu", match: { paths: ["/eu/*"] }, origin: "shop", residency: ["weur"] },
-    { name: "all", origin: "shop" },
-  ];
-  const body = JSON.stringify({ origins: { shop: { url: "http://127.0.0.1:8799" } }, routes, canary: "none" });
+  // A version cannot change a residency, so the route's name shows which configuration is used.
+  const body = JSON.stringify({ ...settingsWith("eu"), canary: "none" });
   const headers = { "content-type": "application/json" };
   expect((await world.request("/v1/config/versions", { as: "config", method: "POST", body, headers })).status).toBe(
     202,
