@@ -94,10 +94,10 @@ test.each([
   });
   if (validation.kind === "invalid") expect.unreachable();
   const { config } = validation;
-  const asked: string[] = [];
+  const called: string[] = [];
   const clientOf = (name: string) => {
     const request = async () => {
-      asked.push(name);
+      called.push(name);
       return originFailure("connection_refused");
     };
     return { name, readiness: () => "ready", request } as unknown as WorkerOriginClient;
@@ -115,6 +115,6 @@ test.each([
       waitUntil: () => undefined,
     } as never,
   );
-  expect(asked).toEqual(expected);
+  expect(called).toEqual(expected);
   expect(result).toMatchObject({ kind: "failure", code });
 });
