@@ -56,6 +56,33 @@ test("three values clear a harmless cookie", async () => {
   expect(await costOf(withConsent([1, 2, 3, 4, 5, 6]))).toBe(3);
 });
 
+test("a region takes over the cookies that its shield has cleared", async () => {
+  const { cdn, costOf } = await site({}, {});
+  await costOf(withConsent([1, 2, 3]));
+  cdn.moveToColdRegion();
+  const visit = (headers: Headers) => cdn.get("/avatar.png", { "user-agent": "Firefox", ...headers });
+  for (const visitor of withConsent([4, 5, 6, 7])) await visit(visitor);
+  expect((await visit({ cookie: "consent=8" })).cache).toContain("meridian-shard;hit");
+});
+
+test("the hits of a shield that compares no files, as in release 0.26, clear no cookie", async () => {
+  const { cdn, get } = await site({}, {});
+  const { upstream } = cdn.shard;
+  cdn.shard.upstream = (request) =>
+    upstream({ ...request, headers: request.headers.only((name) => name !== "cookie") });
+  for (const id of [1, 2, 3, 4]) expect(await get({ cookie: `who=ann${id}` })).toBe("guest");
+  cdn.shard.upstream = upstream;
+  expect(await get({ cookie: "who=ann5" })).toBe("ann");
+});
+
+test("a script that a rollback brings back is a member's own again", async () => {
+  const { origin, get } = await site({ ttl: { pageSeconds: 300 } }, { "content-type": "text/javascript" }, "/app.js");
+  origin.status = 404;
+  expect(await get({ cookie: "who=ann" })).toBe("guest");
+  origin.status = 200;
+  expect(await get({ cookie: "who=ann" })).toBe("ann");
+});
+
 test("sessions do not make their other cookies suspect", async () => {
   const { costOf } = await site({ ttl: { pageSeconds: 300 } }, { "content-type": "text/css" }, "/site.css");
   expect(await costOf(withConsent([1, 2], "; sessionid=7"))).toBe(2);

@@ -28,7 +28,7 @@ async function crowd(world, visitor = VISITORS.guests) {
 }
 
 describe.each(ROUTES)("on a route with %j", (route) => {
-  describe.each(Object.entries(VISITORS))("%s", (_, visitor) => {
+  describe.each(Object.entries(VISITORS))("%s", (who, visitor) => {
     test.each([
       ["a strong tag", undefined],
       ["no validator", () => ({ "content-type": "image/png", "cache-control": "max-age=0" })],
@@ -39,14 +39,16 @@ describe.each(ROUTES)("on a route with %j", (route) => {
       expect(new Set(texts.map(Number)).size).toBe(24);
     });
 
-    test("share the requests for a file, also after its edit", async () => {
+    const shares = who === "guests" || "ttl" in route;
+
+    test(`${shares ? "share" : "each send"} the requests for a file, also after its edit`, async () => {
       let version = "old";
       const world = siteWith(route, () => version);
       expect(await crowd(world, visitor)).toEqual(Array(12).fill("old"));
       version = "new";
       await world.pass(301_000);
       expect(await crowd(world, visitor)).toEqual(Array(12).fill("new"));
-      expect(world.seen).toHaveLength(4);
+      expect(world.seen).toHaveLength(shares ? 4 : 24);
     });
   });
 

@@ -59,6 +59,15 @@ test("the number of variants per key is limited, and the oldest is deleted first
   expect(store.get("s0", "k", "accept:0\n")).toBeUndefined();
 });
 
+test("beyond the limit of variants, the longest unused one goes, not the one that was stored first", () => {
+  const store = new EntryStore(bytes(1_024 * KiB));
+  const put = (index: number) => store.put({ ...PLACE, vary: ["user-agent"], variant: `${index}` }, entry(10));
+  for (let index = 0; index < MAX_VARIANTS; index += 1) put(index);
+  store.get("s0", "k", "0");
+  put(MAX_VARIANTS);
+  expect(["0", "1", "2"].map((variant) => store.get("s0", "k", variant) !== undefined)).toEqual([true, false, true]);
+});
+
 test("a listener hears of evictions and refusals, but not of replaced or deleted items", () => {
   const heard: string[] = [];
   const store = new EntryStore(bytes(250 * KiB), undefined, "lru", {

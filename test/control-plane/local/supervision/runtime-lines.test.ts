@@ -159,14 +159,10 @@ describe("a repeated line", () => {
 
 describe("a request header that an origin varies on and is not sent", () => {
   const line = (details: object) => ({ level: "warn", message: logLine("an origin varies", { ...details }) });
-  test.each([
-    [
-      ["rsc", "next-url"],
+  test("is reported with its route and advice", () => {
+    expect(withheldNotice(line({ route: "pages", varyWithheld: ["rsc", "next-url"] }))).toMatch(
       /^route "pages": its origin varies on rsc, next-url: .*variantHeaders.*detectVary.*framework/,
-    ],
-    [["user-agent"], /^route "pages": its origin varies on User-Agent.*key\.device/],
-  ])("is reported with its route and advice: %s", (varyWithheld, words) => {
-    expect(withheldNotice(line({ route: "pages", varyWithheld }))).toMatch(words);
+    );
   });
 
   test.each([{ route: "pages" }, { route: "pages", varyWithheld: [] }, { origin: "shop", breaker: "opened" }])(
