@@ -50,8 +50,12 @@ test("a purge warns while the origin sends only Cache-Tag, and never again after
     const { MERIDIAN_API, MERIDIAN_TOKEN } = platform.env;
     return runCommand(register, ["purge", "--tag", "news", "--api", MERIDIAN_API, "--token", MERIDIAN_TOKEN]);
   };
-  origin.pages.set("/old", { body: Buffer.from("old"), headers: { "cache-tag": "news" } });
-  await platform.store("/old");
+  // A page's hit would change the exit code as soon as a meter has counted it. A file's hit never does.
+  origin.pages.set("/old.css", {
+    body: Buffer.from("old"),
+    headers: { "cache-tag": "news", "content-type": "text/css" },
+  });
+  await platform.store("/old.css");
   expect(await purge()).toMatchObject({ exit: 0, err: expect.stringMatching(/^warning: No cached response/) });
 
   origin.pages.set("/new", { body: Buffer.from("new"), headers: { "edge-cache-tag": "news" } });
