@@ -101,6 +101,6 @@ function loginAdvice(observed: ObservedUrl, names: readonly string[]): string {
     return `Take ${ignored.join(", ")} out of ignoreCookies ${onRoute(observed)}: a login must not be listed there`;
   if (storePersonal === "explicit") return `Remove storePersonal ${onRoute(observed)}`;
   if (observed.direct.flat().some((response) => /^(?:image|font)\/|css|javascript/.test(mediaTypeOf(response))))
-    return 'Logged-in users share cached files with guests, so give this URL a route with mode: "bypass" and its present guards';
+    return 'Logged-in users share files that have a TTL with guests, so give this URL a route with mode: "bypass" and its present guards';
   return `List ${cookie} in bypassCookies ${onRoute(observed)}`;
 }

@@ -41,7 +41,12 @@ export async function checkQuirks(
     results.push(
       ...warningsOn("site Markdown", QUIRKS.markdown, markdown, 'add "Accept" to variantHeaders'),
       ...warningsOn("site compression", QUIRKS.uncompressed, found.uncompressed),
-      ...warningsOn("site Vary", QUIRKS.needlessVary, varying, "spare only the browsers, with key.device"),
+      ...warningsOn(
+        "site Vary",
+        QUIRKS.needlessVary,
+        varying,
+        "let all browsers of one kind of device share a copy, with key.device",
+      ),
     );
   }
   return results;
