@@ -18,7 +18,7 @@ import { namesFile } from "../request/static-files.ts";
 import { anyOf, matchRoute } from "../route/match-route.ts";
 import type { RoutedMiss } from "./forecast.ts";
 import { resourceOf, unsharedByLook } from "./hazards.ts";
-import { isHtml, isRendered, mayBeSession } from "./miss.ts";
+import { hasOwnCookie, isHtml, isRendered, mayBeSession } from "./miss.ts";
 import { coveringMask, firstFolderOf, isWithin, matcherOf } from "./patterns.ts";
 import { additionSteps, changeSteps, freeName } from "./route-steps.ts";
 import { namesNoSave, type Save } from "./saves.ts";
@@ -63,7 +63,7 @@ function writesOf({ routes, traffic }: Evidence, ...kinds: Save["kind"][]): Rout
 const guestsMisses = memoizedFor(({ misses }: Evidence) =>
   misses
     .map(({ miss }) => ({ miss, ...partsOfUrl(miss.url) }))
-    .filter((one) => one.miss.status === 200 && one.miss.cookies.length === 0 && !unsharedByLook(one)),
+    .filter((one) => one.miss.status === 200 && !hasOwnCookie(one.miss) && !unsharedByLook(one)),
 );
 
 /**

@@ -1,7 +1,7 @@
 // Predicts whether requests like an observed miss would be hits. It calls the functions that decide for real requests,
 // in their order: admission, the visitor's own response, the fill's, and whether that suits the visitor. The results of
-// comparisons come from the evidence. Two cacheable responses count as misses too: one that has expired with a lifetime
-// under a minute, and one whose key has a parameter such as `utm_source`.
+// comparisons come from the evidence. Three cacheable responses count as misses too: one that has expired with a
+// lifetime under a minute, one whose key has a parameter such as `utm_source`, and one that each browser fetches anew.
 
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
@@ -21,7 +21,7 @@ import { wholeStatus } from "../sharing/outline.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import { doubtedTraits, objectionTo, shareabilityOf } from "../sharing/suitability.ts";
 import { visitorOf } from "../sharing/visitor.ts";
-import { requestOf, responseOf } from "./miss.ts";
+import { requestOf, responseOf, variesByAgent } from "./miss.ts";
 
 /** A longer lifetime is advised only if the present one is shorter than this. */
 const SHORT_LIFE_MILLIS = 60_000;
@@ -29,7 +29,8 @@ const SHORT_LIFE_MILLIS = 60_000;
 const RETENTION_SECONDS = 86_400;
 
 /** Why caching a response might do harm. hazards.ts finds the reason, and withheld.ts explains it to users. */
-export type Unshared = "development" | "name" | "token" | "own-data" | "written" | "turned-away" | "private";
+export type Unshared =
+  "development" | "name" | "token" | "own-data" | "own-file" | "written" | "turned-away" | "private";
 
 /** An observed miss, with its route in the present configuration and what other requests reveal about it. */
 export interface RoutedMiss {
@@ -60,6 +61,10 @@ export type Forecast =
   | { readonly kind: "hit"; readonly key: string; readonly usableFor: Millis; readonly compares: boolean };
 
 const missed = (cause: string): Forecast => ({ kind: "miss", cause });
+
+/** Whether a request missed because its URL was cached only for other User-Agents. */
+export const isOfNewBrowser = ({ miss, route }: Pick<RoutedMiss, "miss" | "route">): boolean =>
+  (miss.cause === "vary-miss" || miss.cause === "scout") && variesByAgent(miss, route);
 
 export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: RoutedMiss): Forecast {
   // Check that the route and the request's cookies allow a lookup.
@@ -110,6 +115,8 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Route
   const lacksHeader = needs?.some((name) => !isSentByRoute(route, name)) ?? isDisagreement(cause);
   if (lacksHeader) return missed("fill-differs");
   if (cause === "fill-limited" && route.forward !== "all") return missed(cause);
+
+  if (isOfNewBrowser({ miss, route })) return missed("vary-miss");
 
   // Predict a hit, unless the visitor's traits would stay uncleared, or the key has a parameter such as `utm_source`.
   const traits = doubtedTraits(stored, visitor);

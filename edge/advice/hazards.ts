@@ -12,7 +12,7 @@ import { hasUnsharedName } from "../http/unshared-paths.ts";
 import { cookiesIn, roleOf } from "../request/cookies.ts";
 import { type CompletedRequest, isWrite } from "../request/edits.ts";
 import type { RoutedMiss, Unshared } from "./forecast.ts";
-import { acceptanceOf, isHtml, isRendered, withoutQuery } from "./miss.ts";
+import { acceptanceOf, hasOwnCookie, isHtml, isRendered, withoutQuery } from "./miss.ts";
 
 /**
  * Matches an asset's file name, which is ignored when paths are judged by name: `cart.js` is the same for everybody.
@@ -133,7 +133,7 @@ export const REFUSALS = new Map<number, Hazard["kind"]>([
 ]);
 
 /** Whether a request had neither a cookie that may matter nor a credential. */
-export const isGuest = (miss: Miss): boolean => miss.cookies.length === 0 && !hasCredential(miss.withheld);
+export const isGuest = (miss: Miss): boolean => !hasOwnCookie(miss) && !hasCredential(miss.withheld);
 
 /**
  * Returns a test for whether visitors write to a miss's resource, which makes caching unsafe. Logged-in users' writes

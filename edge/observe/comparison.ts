@@ -2,8 +2,8 @@
 // values. A comparison cannot tell which of a visitor's cookies made a difference, so its verdict counts for each.
 
 import { addTop, type CookieCount, cookieEntry, type TopCounts, type Tops } from "../../config/runtime/metrics/tops.ts";
+import { hasLoginName } from "../advice/miss.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { commonRoleOf } from "../request/cookies.ts";
 
 /**
  * The maximum number of cookies counted for one request or response. Clients can invent any number; real ones send a
@@ -43,9 +43,3 @@ export function addCookies(
   for (const name of [...new Set(names)].slice(0, COUNTED_COOKIES))
     addTop(tops, list, cookieEntry(route, name), countsOf(name), EDGE_LIMITS.topNames);
 }
-
-/**
- * Whether a cookie is named like a login. Advice must not ignore such a cookie, since comparisons test only its empty,
- * logged-out value.
- */
-const hasLoginName = (name: string): boolean => commonRoleOf(name).isSession && !commonRoleOf(name).isIgnored;

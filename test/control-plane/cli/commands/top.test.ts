@@ -121,6 +121,20 @@ it("fits one screen, begins with what fails, and leaves the rest to --verbose", 
   expect(out.split("\n").length).toBeLessThanOrEqual(24);
 });
 
+it("shows each setting with a large gain, even below advice that fills the screen", async () => {
+  const one = { ...EXAMPLES.tops.advice[0], kind: "setting", price: "A risk.", share: 0.1 };
+  const advice = [
+    { ...one, kind: "origin", steps: [{ text: "Edit:", lines: Array(24).fill("code") }] },
+    { ...one, finding: "at the origin.", kind: "origin" },
+    { ...one, finding: "a large gain." },
+    { ...one, finding: "a small gain.", share: 0.09 },
+  ];
+  const address = await api.start(() => ({ status: 200, body: { ...TOPS, advice } }));
+  const { out } = await runCommand(register, ["top", "--api", address]);
+  expect(out).toMatch(/a large gain.*Risk: A risk.*shows 2 more pieces of advice/s);
+  expect(out).not.toMatch(/a small gain|at the origin\./);
+});
+
 it("shows the last hour's countries with their regions, also in --json", async () => {
   const counts = { requests: 40, hits: 30, meanMillis: 29, regions: [{ region: "apac", requests: 40 }] };
   const countries = ["JP", "XX", "KR"].map((country) => ({ country, ...counts }));
