@@ -21,7 +21,9 @@ const usualFor = ({ unkeyed, wants }: VisitorInfo): Sharing =>
     ? "private"
     : "shared";
 
-const nameOf = (key: string, visitor: VisitorInfo): number => hash32(`${key}\n${visitorGroupOf(visitor)}`);
+/** With `Vary: Cookie`, a page is private for guests with `_ga`, and shared for the others. */
+const nameOf = (key: string, visitor: VisitorInfo): number =>
+  hash32(`${key}\n${visitorGroupOf(visitor)} ${visitor.hasPresumedCookie}`);
 
 export class PrivateRequests {
   readonly #exceptions = new Map<number, Sharing>();

@@ -33,6 +33,15 @@ test("the plan of repeated fills advances an edge's clock that lags too far for 
   expect((await simulate(planOf(94_002_486, "repeated-fills"), false)).findings).toEqual([]);
 });
 
+test.each([
+  ["is edited after its first scout", 20_951_036, undefined],
+  ["stays private", 1, "crowds"],
+  ["becomes cacheable", 8, "crowds"],
+] as const)("without Vary: Cookie, analytics cookies cost no request at a page that %s", async (_, seed, family) => {
+  const { planOf, simulate } = await simulatorWith(undefined);
+  expect((await simulate(planOf(seed, family), false)).findings).toEqual([]);
+});
+
 test("an edge asks the origin if every response of the shields expires on its way to a cut-off shard", async () => {
   const { planOf, simulate } = await simulatorWith(undefined);
   const { findings, story } = await simulate(planOf(131_839_046), true);
