@@ -43,6 +43,10 @@ const OUTSIDERS: readonly (readonly [ObjectKind, readonly VisitorKind[]])[] = [
   ["guest", ["session", "new", "analytics", "campaign"]],
 ];
 
+/** `Vary: Cookie` holds for analytics cookies too, although the origin reads none of them. */
+const isBarredByVary = (object: ObjectKind, visitor: VisitorKind): boolean =>
+  object === "by-cookie" && (visitor === "analytics" || visitor === "campaign");
+
 /**
  * A cacheable page costs two origin requests, one for its refresh, and one for each visitor who cannot share it. Each
  * region compares the guests' cookie before and after the purge.
@@ -56,9 +60,10 @@ function cacheable(chance: Chance): Partial<Plan> {
   const kinds = chance.is(0.5) ? sharers : [...sharers, chance.pick(outsiders)];
   const visits = [...crowd(chance, 2_000, kinds), ...crowd(chance, LATER, kinds)];
   const purge = { ...purges(BEGINS, NEAR, chance), severity: chance.pick(["hard", "soft"] as const) };
+  const unshared = visits.filter(({ visitor }) => outsiders.includes(visitor) || isBarredByVary(object, visitor));
   return {
     objects: [object],
-    maxFetches: { all: 3 + comparisons + visits.filter(({ visitor }) => outsiders.includes(visitor)).length },
+    maxFetches: { all: 3 + comparisons + unshared.length },
     steps: [...visits, purge],
   };
 }
