@@ -15,6 +15,7 @@ import { DOWNLOAD_CYCLE, downloadSiteOf } from "./sites/downloads.ts";
 import { ROBOT_CYCLE, robotSiteOf } from "./sites/robots.ts";
 import { withoutCampaign } from "./sites/routes.ts";
 import { scriptOf } from "./sites/script.ts";
+import { SELECTION_CYCLE, selectingSiteOf } from "./sites/selections.ts";
 import { serve } from "./sites/serve.ts";
 import { type Site, siteOf } from "./sites/site.ts";
 
@@ -147,7 +148,8 @@ describe("a cache whose two regions each begin anew after a login form", () => {
     store.set(key, origin.respond(anonymous(request)));
     return own;
   };
-  const site = siteOf(55);
+  // Without `Vary: Cookie`, guests with analytics cookies can share the page too.
+  const site: Site = { ...siteOf(55), declaration: "silent" };
 
   test("stays within the bounds if the form redirects to the page", async () => {
     expect([site.input.name, site.targets]).toEqual(["login cookie _shop_key, set by a form", ["/"]]);
@@ -298,6 +300,26 @@ describe("a proxy with right responses", () => {
       origin.respond({ ...request, headers }),
     );
     expect(runs.flatMap(loadProblemsOf)).toContainEqual(expect.stringContaining("sec-fetch-dest was changed"));
+  });
+});
+
+describe("at sites that select by the browser, a test group or a login", () => {
+  const SELECTING = seedsFrom(1, 2 * SELECTION_CYCLE).map(selectingSiteOf);
+  const kindsOf = (sites: readonly Site[]) =>
+    new Set(sites.map(({ input, resource, sharedControl }) => `${input.name}, ${resource.file}, ${sharedControl}`));
+
+  test("a proxy that stores nothing is right, but costs too much for browsers' variants and guests' files", async () => {
+    const runs = await runsAt(SELECTING, forwarding);
+    expect(differencesIn(runs)).toEqual([]);
+    const costly = runs.filter((run) => hitProblemsOf(run).length > 0).map(({ site }) => site.input.header);
+    expect(costly).toEqual(expect.arrayContaining(["user-agent", "cookie", "authorization"]));
+  });
+
+  test("the anonymous response is wrong at every kind of them", async () => {
+    const isWrong = (run: Run) => differencesIn([run]).some((one) => one.startsWith("wrong"));
+    const wrong = (await runsAt(SELECTING, stripping)).filter(isWrong).map(({ site }) => site);
+    expect(kindsOf(wrong)).toEqual(kindsOf(SELECTING));
+    expect(kindsOf(wrong).size).toBe(SELECTION_CYCLE);
   });
 });
 

@@ -37,6 +37,9 @@ export function joined(...sets: readonly HeaderRecord[]): HeaderRecord {
 /** Whether a response forbids shared caches to store it. */
 export const isPrivate = ({ headers }: Response): boolean => /private|no-store/.test(headers["cache-control"] ?? "");
 
+/** Whether a response says for how long caches may serve it, and that time is above zero. */
+export const statesTtl = ({ headers }: Response): boolean => /max-?age=[1-9]/.test(headers["cache-control"] ?? "");
+
 /** A short hash, for tags and tokens. */
 export const digest = (text: string): string =>
   [...text].reduce((hash, character) => (hash * 31 + character.charCodeAt(0)) % 2 ** 40, 7).toString(36);

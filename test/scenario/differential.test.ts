@@ -9,6 +9,7 @@ import { API_CYCLE, apiSiteOf } from "../differential/sites/apis.ts";
 import { APP_CYCLE, appSiteOf } from "../differential/sites/apps.ts";
 import { DOWNLOAD_CYCLE, downloadSiteOf } from "../differential/sites/downloads.ts";
 import { ROBOT_CYCLE, robotSiteOf } from "../differential/sites/robots.ts";
+import { SELECTION_CYCLE, selectingSiteOf } from "../differential/sites/selections.ts";
 import { siteOf, vouchedSiteOf } from "../differential/sites/site.ts";
 
 /**
@@ -19,6 +20,7 @@ const REGRESSION_SEEDS = [221, 250];
 
 test.for([
   ["visitors", [...seedsFrom(1, 80), ...REGRESSION_SEEDS].map(siteOf).concat(seedsFrom(81, 20).map(vouchedSiteOf))],
+  ["old browsers, test groups and members", seedsFrom(1, 2 * SELECTION_CYCLE).map(selectingSiteOf)],
   ["robots", seedsFrom(1, ROBOT_CYCLE).map(robotSiteOf)],
   [
     "API clients and downloads",

@@ -14,7 +14,7 @@ import type { Site } from "../sites/site.ts";
 import { regionOf } from "../sites/visitors.ts";
 
 /** The headers whose variants are stored without a setting. */
-const NEGOTIATED = ["accept", "accept-language", "origin"];
+const NEGOTIATED = ["accept", "accept-language", "origin", "user-agent"];
 
 /** The whole response that the origin makes for an exchange's request. */
 export const rightResponse = (site: Site, { request, edition, period, right }: Exchange): Response =>

@@ -25,7 +25,8 @@ function describe(run: Run, cacheName: string): string {
   ].join("\n");
 }
 
-function optionsFor({ api, app, robot, route, isDownload }: Site): string {
+function optionsFor({ api, app, robot, route, isDownload, isSelecting }: Site): string {
+  if (isSelecting) return "--sites 0 --selections 1";
   if (isDownload) return "--sites 0 --downloads 1";
   if (route === "same-for-all") return "--sites 0 --same 1";
   if (api !== undefined) return "--sites 0 --apis 1";

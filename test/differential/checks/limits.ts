@@ -1,6 +1,7 @@
 // The cases in which the manual lets a visitor get the response to an anonymous request instead of their own. All are
 // at sites without `Vary`. Nothing excuses a response that was made for another visitor.
 
+import { statesTtl } from "../messages.ts";
 import type { Exchange, Run } from "../play.ts";
 import { endpointOf } from "../sites/endpoints.ts";
 import { COMMON_NAMES } from "../sites/logins.ts";
@@ -8,7 +9,8 @@ import type { Site } from "../sites/site.ts";
 import { anonymousResponse, bringsBody, differByStrongTags, isSameKind, rightResponse, variantOf } from "./expected.ts";
 
 /**
- * - `asset`: scripts, styles and images are shared whatever the cookies and credentials (docs/reference/caching.md, "Cookies").
+ * - `asset`: scripts, styles and images with a stated TTL are shared whatever the cookies and credentials
+ *   (docs/reference/caching.md, "Cookies").
  * - `three-values`: the first three values of a cookie or credential got the guests' response (docs/reference/caching.md,
  *   "Cookies"; docs/reference/caching-rules.md, "Cookies and credentials").
  * - `needed-field`: a header changes only the body, and no strong tag shows that (docs/reference/caching.md,
@@ -28,7 +30,7 @@ export function limitFor(run: Run, exchange: Exchange): Limit | undefined {
     const isDeclared = site.declaration === "vary" && (site.input.header ?? "") in exchange.visitor.trait.headers;
     return isDeclared ? undefined : "wrong-word";
   }
-  if (isAssetByVisitor(site)) return "asset";
+  if (isAssetByVisitor(site) && statesTtl(anonymousResponse(site, exchange))) return "asset";
   if (dependsOnVisitor(site) && !isKnownLogin(exchange) && followsHarmlessValues(run, exchange)) return "three-values";
   return needsHeader(site) && !showsNeededHeader(run, exchange) ? "needed-field" : undefined;
 }

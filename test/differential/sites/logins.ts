@@ -35,8 +35,8 @@ const traitsOf = (carrying: (secret: string) => HeaderRecord, entering?: (secret
 const readingOf = (secret: string | undefined): Reading =>
   secret?.startsWith("valid-") ? { role: "member", text: secret } : { role: "stranger", text: "strangers" };
 
-function authorization(chance: Chance): Input {
-  const scheme = chance.pick(["Basic", "Bearer"]);
+/** A login by `Authorization`. */
+export function authorization(scheme: string): Input {
   return {
     name: `Authorization: ${scheme}`,
     header: "authorization",
@@ -65,6 +65,11 @@ function loginCookie(chance: Chance): Input {
     ["set with HttpOnly", "GET"],
     ["just present"],
   ]);
+  return loginCookieNamed(name, source, method);
+}
+
+/** A login by this cookie. With `method`, members first get it from the site, by such a request. */
+export function loginCookieNamed(name: string, source = "just present", method?: string): Input {
   return {
     name: `login cookie ${name}, ${source}`,
     header: "cookie",
@@ -79,7 +84,7 @@ function loginCookie(chance: Chance): Input {
 
 /** Generators of such inputs. Cookies have the most forms, so they are listed more often. */
 export const LOGINS: readonly ((chance: Chance) => Input)[] = [
-  authorization,
+  (chance) => authorization(chance.pick(["Basic", "Bearer"])),
   apiKey,
   loginCookie,
   loginCookie,

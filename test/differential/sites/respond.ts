@@ -54,9 +54,10 @@ export function respond(site: Site, request: Request, memory: Memory): Response 
   const content = `${text}\n${site.hasNonce ? nonceLine(memory.serial) : ""}`;
   const sharedControl = site.story === "expired" && memory.period === 0 ? SHORT_LIFETIME : site.sharedControl;
   const { status, location } = outcomeOf(site, request, reading);
+  const control = isPersonal ? site.privateControl : sharedControl;
   const headers = {
     "content-type": site.resource.type,
-    "cache-control": (isPersonal ? site.privateControl : sharedControl) ?? "",
+    ...(control !== undefined && { "cache-control": control }),
     ...(site.declaration === "vary" && { vary: site.input.header }),
     ...(location !== undefined && { location }),
     ...(status === 401 && { "www-authenticate": 'Basic realm="members"' }),

@@ -39,6 +39,8 @@ export interface Site {
   readonly api?: Api;
   /** Its visitors send ranges and conditions, which a cache must honour (downloads.ts). */
   readonly isDownload?: true;
+  /** It selects by the browser, by an analytics cookie, or by a login for a file without a TTL (selections.ts). */
+  readonly isSelecting?: true;
   readonly route: RouteKind | "same-for-all";
   readonly story: Story;
   /** Whether its content changes before the purge or the expiry. */
@@ -53,7 +55,7 @@ export interface Site {
   readonly status: number;
   /** What a stranger gets. 200 is a teaser. */
   readonly refusal: number;
-  /** `Cache-Control` of the responses that may be shared. An error may have none. */
+  /** `Cache-Control` of the responses that may be shared. An error or a file may have none. */
   readonly sharedControl: string | undefined;
   /** `Cache-Control` of the others. */
   readonly privateControl: string;
