@@ -48,7 +48,7 @@ test.each([
     visit: () => picture(),
     line: "ttl: { fileSeconds: 300 }",
     risk: MEMBERS,
-    hits: [0, 58],
+    hits: [0, 59],
   },
   {
     loss: "campaign parameters",
@@ -80,7 +80,7 @@ test.each([
     visit: (n) => picture(`PHPSESSID=${n}`),
     line: "ttl: { assetSeconds: 300 }",
     risk: MEMBERS,
-    hits: [0, 58],
+    hits: [0, 59],
   },
   {
     loss: "files without a TTL, if most visitors have a session",
