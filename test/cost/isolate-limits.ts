@@ -27,10 +27,18 @@ export const ISOLATE_LIMITS = {
     page: DEPLOYING,
     sentence: "Only an isolate that has seen a shard's queue grow refuses the excess.",
   },
+  crowds: {
+    page: DEPLOYING,
+    sentence: "Requests wait for each other at the edge only within one isolate.",
+  },
+  "hot keys and round trips": {
+    page: DEPLOYING,
+    sentence: "A new isolate knows no hot keys and has measured no round trips.",
+  },
   "crowds during purges": {
     page: DEPLOYING,
     sentence:
-      "While a slow page is purged again and again, a crowd in many isolates can wait for more than two fetches.",
+      "While a slow page is purged repeatedly, a crowd can wait for more than two fetches, which queue for a shard's four connections to its shield.",
   },
 } as const satisfies Record<string, Citation>;
 

@@ -8,6 +8,7 @@ import { objectsOf, withoutTouches } from "../bench/log/isolates.node.ts";
 import { fetchHeaders, navigationHeaders, subresourceHeaders, withCookie } from "../fixtures/browser-headers.ts";
 import { type Day, type DayResult, meridian, playDay } from "./bad-day.node.ts";
 import type { StartIsolate } from "./isolate.node.ts";
+import type { IsolateLimit } from "./isolate-limits.ts";
 import { overload, SLOWDOWN } from "./overloaded-origin.node.ts";
 import { type SiteOptions, SlowSite, type Visited, type Visitor } from "./slow-site.node.ts";
 
@@ -34,7 +35,7 @@ export const MECHANISMS: readonly Mechanism[] = [
     counts: "the longest wait",
     atMost: 400,
     async play(script) {
-      const site = await siteOf(script);
+      const site = await lastingSiteOf(script, "crowds");
       limitShards(site, 100);
       return longestWait(await visits(site, 100, () => site.visit("/news")));
     },
@@ -121,7 +122,7 @@ export const MECHANISMS: readonly Mechanism[] = [
     counts: "the longest wait in the seventh second",
     atMost: 100,
     async play(script) {
-      const site = await siteOf(script);
+      const site = await lastingSiteOf(script, "hot keys and round trips");
       await site.until(site.visit("/article", { method: "POST" }));
       await store(site, ["/article"]);
       limitShards(site, 115);
@@ -257,7 +258,7 @@ export const MECHANISMS: readonly Mechanism[] = [
     counts: "the longest wait for a page in the last second",
     atMost: 1_500,
     async play(script) {
-      const site = await siteOf(script);
+      const site = await lastingSiteOf(script, "overloaded shards");
       limitShards(site, 10);
       const all = await visits(site, 480, (one) => site.visit(`/${one}`, { after: 12.5 * one }), "some-may-fail");
       const served = all.slice(400).filter(({ status }) => status === 200);
@@ -271,7 +272,7 @@ export const MECHANISMS: readonly Mechanism[] = [
     counts: "the wait after 90 seconds",
     atMost: 150,
     async play(script) {
-      const site = await siteOf(script);
+      const site = await lastingSiteOf(script, "hot keys and round trips");
       await store(site, ["/page"]);
       site.platform.delays = (name) => (name.startsWith("shard:weur") ? [100, 100] : [0, 0]);
       const all = await visits(site, 18, (one) =>
@@ -443,6 +444,10 @@ export const MECHANISMS: readonly Mechanism[] = [
 /** A running site with the default number of shards. */
 const siteOf = (script: StartIsolate, pageAt: SiteOptions["pageAt"] = () => ({})): Promise<SlowSite> =>
   SlowSite.start(script, { shards: 4, pageAt });
+
+/** The same for a mechanism that needs an isolate's memory. It keeps its isolates in the second run too. */
+const lastingSiteOf = (script: StartIsolate, lastingIsolates: IsolateLimit): Promise<SlowSite> =>
+  SlowSite.start(script, { shards: 4, pageAt: () => ({}), lastingIsolates });
 
 /** A shop's day with nothing but these visitors and pages. */
 const shortDay = (script: StartIsolate, day: Day): Promise<DayResult> =>

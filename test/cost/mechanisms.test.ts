@@ -1,7 +1,9 @@
 // Each mechanism for speed or load acts in a deployment: its situation keeps its bound with the production code, and
 // exceeds it with the mechanism's mutant. A crash does not count as exceeding it.
+// The second run, with new isolates, checks only the bounds: a mechanism may have nothing to add there.
 
 import { describe, expect, test } from "vitest";
+import { SECOND_RUN } from "../run/second-run.ts";
 import { MUTATIONS, SPEED_MUTANTS } from "../sim/mutants.ts";
 import { mutableScript } from "./isolate.node.ts";
 import { MECHANISMS } from "./mechanisms.node.ts";
@@ -13,7 +15,8 @@ describe.each(MECHANISMS)("$name", ({ mutant, situation, counts, atMost, play })
     expect(await play(scriptWith())).toBeLessThanOrEqual(atMost);
   });
 
-  test(`it is more with the mutant ${mutant}`, async () => {
+  test(`it is more with the mutant ${mutant}`, async ({ task, skip }) => {
+    skip(task.file.projectName === SECOND_RUN);
     expect(MUTATIONS.map(({ name }) => name)).toContain(mutant);
     expect(await play(scriptWith(mutant))).toBeGreaterThan(atMost);
   });

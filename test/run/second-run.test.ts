@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { ROOT, readTree } from "../tidy/source-tree.ts";
 import { GATES } from "./gates.ts";
-import { PLAYED_ONCE, secondGateOf, storiesIn } from "./second-run.ts";
+import { secondGateOf, storiesIn } from "./second-run.ts";
 
 const tree = readTree(".ts");
 
@@ -15,10 +15,6 @@ test("a new story takes part, also if it uses an heir of SlowSite from another f
     { path: "test/cost/other.test.ts", text: 'import { Platform } from "./platform.node.ts";' },
   ];
   expect(storiesIn(added)).toEqual(["test/edge/story.test.ts"]);
-});
-
-test("every file that is played only once exists", () => {
-  expect(tree.map(({ path }) => path)).toEqual(expect.arrayContaining([...PLAYED_ONCE]));
 });
 
 test.each(GATES)("the gate %s plays its share of the stories", (gate) => {

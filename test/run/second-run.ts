@@ -10,14 +10,9 @@ import { withImporters } from "./selection.ts";
 /** The name of vitest's project. */
 export const SECOND_RUN = "new-isolates";
 
-/** These files only compare the production code with its mutants, by bounds that assume lasting isolates. */
-export const PLAYED_ONCE: readonly string[] = ["test/cost/mechanisms.test.ts"];
-
 /** The test files that use `SlowSite`, also through other files. `tree` has the TypeScript files. */
 export const storiesIn = (tree: readonly SourceFile[]): string[] =>
-  [...withImporters(["test/cost/slow-site.node.ts"], tree)]
-    .filter((path) => kindOf(path) !== undefined && !PLAYED_ONCE.includes(path))
-    .sort();
+  [...withImporters(["test/cost/slow-site.node.ts"], tree)].filter((path) => kindOf(path) !== undefined).sort();
 
 /** The gate that plays a story again. The gate for changes has five minutes for this, so move the excess to the other. */
 export const secondGateOf = (path: string): Gate => (MUTANT_TESTS.includes(path) ? "release" : "change");
