@@ -4,7 +4,6 @@
 
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { anyOf } from "../route/match-route.ts";
-import type { Evidence } from "./evidence.ts";
 import type { RoutedMiss } from "./forecast.ts";
 import { isRendered, mayBeSession } from "./miss.ts";
 
@@ -17,11 +16,21 @@ export const needsTtlForCookies = ({ miss, route }: RoutedMiss): boolean =>
   miss.cookies.length > 0 &&
   (["compared", "no-freshness"].includes(miss.cause) || (miss.cause === "cookie" && route.unknownCookies === "origin"));
 
+/** A cookie that has changed a response on a route. */
+interface ChangingCookie {
+  readonly route: string;
+  readonly name: string;
+}
+
 /** Whether a file may be a member's own. `ofPath`: all misses of its path. */
-export function mayBeOwnFile(one: RoutedMiss, ofPath: readonly RoutedMiss[], { traffic }: Evidence): boolean {
+export function mayBeOwnFile(
+  one: RoutedMiss,
+  ofPath: readonly RoutedMiss[],
+  cookies: readonly ChangingCookie[],
+): boolean {
   const { miss, path } = one;
   if (!needsTtlForCookies(one) || !miss.cookies.some(mayBeSession)) return false;
-  const changing = (traffic?.changingCookies ?? []).flatMap(({ route, name }) => (route === miss.route ? name : []));
+  const changing = cookies.flatMap(({ route, name }) => (route === miss.route ? name : []));
   return (
     OWN_PICTURE.test(path) ||
     miss.cookies.some(anyOf(changing)) ||
