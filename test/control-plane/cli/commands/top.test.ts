@@ -42,6 +42,14 @@ it("shows what is requested most, why it misses, and what to do", async () => {
   expect(run.out).toContain("Without apac, which did not respond.");
 });
 
+it("names the guide's recipes for misses that the shield served, but only with --verbose", async () => {
+  const missed = [top("https://shop.example/tea.jpg", 40, 0, "at-shield")];
+  const address = await api.start(() => ({ status: 200, body: { ...TOPS, urls: missed, missed } }));
+  const shown = async (...flags: string[]) => (await runCommand(register, ["top", ...flags, "--api", address])).out;
+  expect(await shown("--verbose")).toMatch(/cached at the shield: If this is frequent, see "Make your site faster"/);
+  expect(await shown()).not.toContain("Make your site faster");
+});
+
 it("lists the busiest hosts with their hits and errors, unless there is only one", async () => {
   const host = { name: "a.example", requests: 120, hitRatio: 0.25, clientErrors: 3, errors: 7 };
   const hosts = [host];
