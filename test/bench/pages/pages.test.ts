@@ -71,6 +71,19 @@ test.each([
   expect(requests.map((one) => (site.hasRuledLifetime(one) ? staleSeconds : 0))).toEqual([3_600, 0, 0]);
 });
 
+test("with the guide's recipe, the rivals get a day for pages, scripts and pictures", async () => {
+  const { site, routes } = await afterInit(siteOf("static-recipe").init as InitRun);
+  const seconds = ["/posts/1", "/a.js", "/a.png"].map((target) => site.lifetimeOf({ method: "GET", target }));
+  expect(seconds).toEqual([86_400, 86_400, 86_400]);
+  expect(routes.map(({ sameForAll }) => sameForAll)).toEqual([true, undefined]);
+});
+
+test("the guide's route for an application's pictures saves origin requests", async () => {
+  const before = await compare(siteOf("world", "--visits", "2"));
+  const after = await compare(siteOf("world-recipe", "--visits", "2"));
+  expect(after.meridian.originRequests).toBeLessThan(before.meridian.originRequests);
+});
+
 test("with the routes of init, Meridian gives the origin's responses", async () => {
   const { verdict } = await compare(siteOf("app-longer", "--visits", "2"));
   expect([verdict.refused, ...verdict.wrong.values()]).toEqual([0]);

@@ -11,7 +11,12 @@ export interface SiteKind extends Layout {
   readonly pageHeaders: SiteResponse["headers"];
 }
 
-const ON_DISK = { etag: '"65920080-2a"', "last-modified": "Mon, 01 Jan 2024 00:00:00 GMT", "accept-ranges": "bytes" };
+/** The headers of a file server. */
+export const ON_DISK = {
+  etag: '"65920080-2a"',
+  "last-modified": "Mon, 01 Jan 2024 00:00:00 GMT",
+  "accept-ranges": "bytes",
+};
 const TYPES: Readonly<Record<string, string>> = { css: "text/css", js: "text/javascript", png: "image/png" };
 const codeIn = (folder: string, count: number): string[] =>
   listOf(count, (index) => `${folder}/${index}.${index % 2 === 0 ? "css" : "js"}`);
