@@ -1,7 +1,7 @@
-// `npm run bench -- race`: whole pages by the clock, through the local run, through real nginx with two and three
-// tiers, and without a CDN. Unlike `pages`, it counts the time for computing. Distances are emulated, and caches begin
-// empty. All get the same visits during the same minutes, so all meet the same load. A wrong response fails the run.
-// Meridian runs twice: behind its front door, and with visitors who connect straight to their edge, as nginx's do.
+// `npm run bench -- race`: whole pages by the clock, through the local run, through tiers of real nginx, and without a
+// CDN. Unlike `pages`, it counts the time for computing. Distances are emulated, and caches begin empty. All get the
+// same visits during the same minutes, so all meet the same load. A wrong response fails the run. Visitors enter
+// Meridian by its front door. In a row that says "straight", they connect to their edge, as nginx's do.
 
 import { availableParallelism, loadavg } from "node:os";
 import { setTimeout } from "node:timers/promises";
@@ -13,22 +13,15 @@ import { NGINX } from "./nginx.node.ts";
 import { checkoutAt, readOptions, wholeNumber } from "./options.node.ts";
 import { generatedVisits } from "./pages/generated-site.ts";
 import { load, RESPONDERS, view } from "./race/browser.node.ts";
-import {
-  type Contestant,
-  ROUTE_SETTINGS,
-  type SettingsName,
-  startMeridian,
-  startNginxTiers,
-  startWithoutCdn,
-  threeTiers,
-  twoTiers,
-} from "./race/contestants.node.ts";
+import type { Contestant } from "./race/contestants.node.ts";
+import { LINE_UPS, type LineUp, RIVAL } from "./race/line-ups.node.ts";
 
 const HELP = `Usage: npm run bench -- race [options]
 
   --visits N      visits, 1.25 s apart on average; the first third only warms the caches (160)
   --seed N        selects the visits (1)
-  --settings A,B  one race for each: default, or fast for sameForAll with warmRegions (default)
+  --settings A,B  one race for each (default). With an origin that gives TTLs: default, or fast for sameForAll with
+                  warmRegions. With a file server: static, for what init writes and for the guide's recipe
   --checkout DIR  runs another checkout's Meridian
   --port N        the first port that the local run tries`;
 
@@ -39,9 +32,10 @@ const STAGGER_MILLIS = 2_000;
 /** Time for the regions to find each other. */
 const SETTLE_MILLIS = 3_000;
 
-function settingsNamed(name: string): SettingsName {
-  if (!Object.hasOwn(ROUTE_SETTINGS, name)) throw new Error("--settings takes default, fast or default,fast");
-  return name as SettingsName;
+function lineUpNamed(name: string): () => LineUp | Promise<LineUp> {
+  const lineUp = Object.hasOwn(LINE_UPS, name) ? LINE_UPS[name] : undefined;
+  if (lineUp === undefined) throw new Error(`--settings takes one or more of ${Object.keys(LINE_UPS).join(", ")}`);
+  return lineUp;
 }
 
 const { nginx, visits, seed, races, placement } = readOptions(HELP, () => {
@@ -53,7 +47,7 @@ const { nginx, visits, seed, races, placement } = readOptions(HELP, () => {
     nginx: NGINX,
     visits: wholeNumber("visits", visits, 2),
     seed: wholeNumber("seed", seed, 0),
-    races: settings.split(",").map(settingsNamed),
+    races: settings.split(",").map(lineUpNamed),
     placement: {
       checkout: checkout === undefined ? undefined : checkoutAt(checkout),
       firstPort: port === undefined ? undefined : wholeNumber("port", port, 1_025),
@@ -63,13 +57,22 @@ const { nginx, visits, seed, races, placement } = readOptions(HELP, () => {
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
-function summary(times: readonly number[]): string {
+/** The mean, the median and the p95. */
+function figuresOf(times: readonly number[]): number[] {
   const sorted = times.toSorted((one, other) => one - other);
-  return [sum(times) / times.length, quantile(sorted, 0.5), quantile(sorted, 0.95)].map(Math.round).join(" / ");
+  return [sum(times) / times.length, quantile(sorted, 0.5), quantile(sorted, 0.95)];
 }
 
-/** Plays the visits, and returns the CDN's row of the table. */
-async function play(cdn: Contestant, steps: readonly Step[]): Promise<Record<string, string | number>> {
+const summary = (times: readonly number[]): string => figuresOf(times).map(Math.round).join(" / ");
+
+interface Result {
+  /** The figures by the clock, and then the origin's requests. */
+  readonly compared: readonly number[];
+  readonly row: Readonly<Record<string, string | number>>;
+}
+
+/** Plays the visits through one CDN. */
+async function play(cdn: Contestant, steps: readonly Step[]): Promise<Result> {
   const originLoad = Object.assign(cdn.origin.load, { requests: 0, bytes: 0 });
   const before = cdn.cpuMicros();
   const views = await Promise.all(steps.map((step) => setTimeout(step.at / SPEED).then(() => view(cdn, step))));
@@ -79,8 +82,9 @@ async function play(cdn: Contestant, steps: readonly Step[]): Promise<Record<str
   const responders = counted.flatMap((one) => one.responders);
   const shares = RESPONDERS.map((tier) => responders.filter((one) => one === tier).length / responders.length);
   if (wrong > 0) process.exitCode = 1;
-  return {
-    "by the clock": summary(counted.map(({ clockMillis }) => clockMillis)),
+  const times = counted.map(({ clockMillis }) => clockMillis);
+  const row = {
+    "by the clock": summary(times),
     "by its trips": summary(counted.map(({ tripMillis }) => tripMillis)),
     "beyond them": summary(counted.map(({ clockMillis, tripMillis }) => clockMillis - tripMillis)),
     [`${RESPONDERS.join(" / ")}, %`]: shares.map((share) => Math.round(100 * share)).join(" / "),
@@ -91,30 +95,39 @@ async function play(cdn: Contestant, steps: readonly Step[]): Promise<Record<str
       .join(", "),
     wrong,
   };
+  return { compared: [...figuresOf(times), originLoad.requests], row };
 }
 
-async function race(settings: SettingsName, steps: readonly Step[]): Promise<void> {
+function printTables(results: ReadonlyMap<string, Result>): void {
+  const table = (rowOf: (result: Result) => object): void =>
+    console.table(Object.fromEntries([...results].map(([name, result]) => [name, rowOf(result)])));
+  const rival = results.get(RIVAL)?.compared ?? [];
+  table(({ row }) => row);
+  console.log(`As ratios to ${RIVAL}:`);
+  table(({ compared }) => {
+    const [mean, median, p95, requests] = compared.map((value, at) => Number((value / (rival[at] ?? 0)).toFixed(2)));
+    return { mean, median, p95, "origin requests": requests };
+  });
+}
+
+async function race({ description, layout, starters }: LineUp): Promise<void> {
+  const { steps } = generatedVisits(visits, WORLDWIDE, seed, APART_SECONDS, layout);
   const colos = [...new Set(steps.map(({ colo }) => colo))];
   const cdns = new Map<string, Contestant>();
+  console.log(description);
+  console.log(`${steps.length} page views at emulated distances. A view's times are mean / median / p95, in ms.`);
   try {
-    cdns.set("Meridian, by the door", await startMeridian("door", settings, placement));
-    cdns.set("Meridian, straight", await startMeridian("edge", settings, placement));
-    cdns.set("nginx, two tiers", await startNginxTiers(nginx, twoTiers, colos));
-    cdns.set("nginx, three tiers", await startNginxTiers(nginx, threeTiers, colos));
-    cdns.set("no CDN", await startWithoutCdn(colos));
+    for (const [name, start] of Object.entries(starters)) cdns.set(name, await start({ nginx, colos, placement }));
     await Promise.all([...cdns.values()].flatMap((cdn) => colos.map((colo) => load(cdn, colo, "/before-the-visits"))));
-    console.log(`Meridian's route has the ${settings} settings: ${JSON.stringify(ROUTE_SETTINGS[settings])}`);
-    const rows = [...cdns].map(async ([name, cdn], index) => {
+    const results = [...cdns].map(async ([name, cdn], index) => {
       await setTimeout(SETTLE_MILLIS + index * STAGGER_MILLIS);
-      return [name, await play(cdn, steps)];
+      return [name, await play(cdn, steps)] as const;
     });
-    console.table(Object.fromEntries(await Promise.all(rows)));
+    printTables(new Map(await Promise.all(results)));
     console.log(`The machine's load was ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} cores.`);
   } finally {
     await Promise.all([...cdns.values()].map((cdn) => cdn.stop()));
   }
 }
 
-const { steps } = generatedVisits(visits, WORLDWIDE, seed, APART_SECONDS);
-console.log(`${steps.length} page views at emulated distances. A view's times are mean / median / p95, in ms.`);
-for (const settings of races) await race(settings, steps);
+for (const lineUp of races) await race(await lineUp());
