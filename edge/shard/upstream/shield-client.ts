@@ -2,6 +2,8 @@
 // regions that failed recently come last. When the turn of its own region comes, the shard fetches from the origin
 // itself. Every request names the purges that the shard knows. If the shard has `weur.7` and the shield only `weur.6`,
 // the shard sends the missing purge and retries once.
+// If a shield pauses for a few seconds and another can take over, requests for one URL still share a fetch. Visitors
+// wait for the pause, and perhaps for one or two more origin responses.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { addMillis, between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
