@@ -11,9 +11,6 @@ const LONG_SECONDS = 2 * HOUR_SECONDS;
 /** A query with a number, or a word that looks like a hash: `?ver=6.4`, `app.3f2a9c1b.js`, `index-BxKqLmNo.js`. */
 const VERSION = /\?.*\d|(?=\w*(?:\d|[A-Z]\w*[A-Z]))\w{8,}|[@/]v?\d+\.\d+\.\d+/;
 
-/** A script's or style sheet's name that changes with each build. */
-export const HASHED_NAME = /^[^?]*?[/.-](?=[\w-]{0,7}[\dA-Z])(?:\w{8,}|[\w-]{8})(?:\.\w+)?\.(?:m?js|css)(?:\?|$)/;
-
 /**
  * Whether caching a response for `seconds` would hide a change for hours. False if the response is immutable, or has a
  * versioned path and is not HTML, JSON or XML.
