@@ -35,6 +35,8 @@ inputs:
     description: How long to wait for it, at most 60. By default 60, and longer while the purge waits for edgeLeaseSeconds
   prefetch:
     description: URLs to load into every region's cache after the purge, one per line
+  prefetch-folder:
+    description: A build's folder, whose hashed scripts and styles are loaded as well. Needs one line in prefixes, the folder's public URL
   sitemap:
     description: A sitemap whose URLs are loaded as well
 

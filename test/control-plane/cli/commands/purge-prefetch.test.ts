@@ -1,0 +1,65 @@
+// `meridian purge --prefetch` against a fake API: which files it fetches, and how it reports a wrong folder or a file
+// that the next purge would remove.
+
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { register } from "../../../../control-plane/cli/commands/purge.node.ts";
+import { BUILD_URLS, buildApi, writeBuild } from "../../client/built-site.ts";
+import { FakeApi, RECEIPT, type Responder } from "../fake-api.ts";
+import { runCommand } from "../run-command.ts";
+
+let api: FakeApi;
+beforeEach(() => {
+  api = new FakeApi();
+});
+afterEach(() => api.stop());
+
+const PREFIX = ["--prefix", "https://h/docs/"];
+
+async function ship(respond: Responder, args: readonly string[] = PREFIX, folder = writeBuild()) {
+  const connection = ["--api", await api.start(respond), "--token", "secret"];
+  return runCommand(register, ["purge", ...args, "--keep-immutable", "--prefetch", folder, ...connection]);
+}
+
+/** An API that refuses each request after the first `count`. */
+const refusingAfter =
+  (count: number): Responder =>
+  (...request) =>
+    api.requests.length > count ? { status: 400, body: "refused" } : buildApi()(...request);
+
+test("only hashed scripts and styles are fetched, after the purge and as browsers spell them", async () => {
+  const run = await ship(buildApi(), [...PREFIX, "--json"]);
+  expect(run).toMatchObject({ exit: 0, err: "" });
+  expect(api.requests[1]).toMatchObject({ url: "/v1/prefetch", body: { urls: BUILD_URLS, after: RECEIPT.id } });
+  expect(JSON.parse(run.out)).toMatchObject({ id: RECEIPT.id, prefetch: { warm: 3 } });
+});
+
+test.each(BUILD_URLS)("a warning names the one file that is not immutable: %s", async (unmarked) => {
+  const run = await ship(buildApi({ unmarked }));
+  expect(run).toMatchObject({ exit: 0, err: expect.stringContaining(`the next purge will remove ${unmarked},`) });
+});
+
+test.each([{ failed: 1 }, { unstored: 1 }, { warm: 0, passedOver: 3 }])("%j is exit code 3", async (counts) => {
+  const run = await ship(buildApi({ counts }));
+  expect(run).toMatchObject({ exit: 3, err: expect.stringContaining("this folder at that prefix") });
+});
+
+test("a refused prefetch does not hide the purge's receipt", async () => {
+  const run = await ship(refusingAfter(1), [...PREFIX, "--json"]);
+  expect(run).toMatchObject({ exit: 3, err: expect.stringContaining("The purge holds") });
+  expect(JSON.parse(run.out)).toMatchObject({ id: RECEIPT.id });
+});
+
+test("a check that fails is a warning", async () => {
+  expect(await ship(refusingAfter(2))).toMatchObject({ exit: 0, err: expect.stringContaining("could not check") });
+});
+
+test.each<[string, string[], () => string, string]>([
+  ["no prefix", ["--everything"], writeBuild, "exactly one prefix"],
+  ["two prefixes", [...PREFIX, "https://h/blog/"], writeBuild, "exactly one prefix"],
+  ["a missing folder", PREFIX, () => join(writeBuild(), "missing"), "cannot read the folder"],
+  ["a folder of sources", PREFIX, () => writeBuild(["main.js"]), "no script or style sheet with a hashed name"],
+])("%s purges nothing", async (_name, args, folder, error) => {
+  expect(await ship(buildApi(), args, folder())).toMatchObject({ exit: 2, err: expect.stringContaining(error) });
+  expect(api.requests).toEqual([]);
+});
