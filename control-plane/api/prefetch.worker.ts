@@ -7,12 +7,13 @@ import type { TokenRecord } from "../access/access.ts";
 import { limitsOf, mayRead } from "../access/token-limits.ts";
 import { noteStart } from "./access/audit.worker.ts";
 import { readBody } from "./body.worker.ts";
+import { invalidBody } from "./json-body.ts";
 import { respondWithLines } from "./json-lines.worker.ts";
 import type { ControlPorts } from "./ports.worker.ts";
 import { readPrefetchBody, whyNotServed } from "./prefetch/body.ts";
 import type { PrefetchLine } from "./prefetch/lines.ts";
 import type { Prefetch } from "./prefetch/ports.ts";
-import { prefetch } from "./prefetch/prefetch.ts";
+import { prefetch, whyNotHeaders } from "./prefetch/prefetch.ts";
 import { textOf } from "./prefetch/sitemap-text.worker.ts";
 import { type ApiProblem, problem } from "./problems.ts";
 import { type Call, type Mount, mount, problemResponse } from "./route.worker.ts";
@@ -38,6 +39,8 @@ async function respond(on: Mount, call: Call<unknown>): Promise<Response> {
   if (body.kind === "problem") return problemResponse(body.problem);
   const outside = urlsOutside(token, body.prefetch);
   if (outside !== undefined) return problemResponse(outside);
+  const detail = await whyNotHeaders(body.prefetch, ports);
+  if (detail !== undefined) return problemResponse(invalidBody([{ pointer: "/headers", detail }]).problem);
   const unlogged = await noteStart(on, context, "prefetch");
   if (unlogged !== undefined) return problemResponse(unlogged);
 

@@ -1,5 +1,5 @@
 // Reads the body of `POST /v1/prefetch`: from text to normalized URLs, or a problem that locates the error.
-// Authorization is decided elsewhere, and the edge decides which URLs may be fetched.
+// Authorization is decided elsewhere, and the edge decides which URLs may be fetched, and with which headers.
 
 import * as z from "zod";
 import { LIMITS } from "../../../config/limits.ts";
@@ -12,6 +12,9 @@ import { parseDot } from "../../purge/vector.ts";
 import { invalidBody, readJson, readValue } from "../json-body.ts";
 import type { BodyError, RefusedCall } from "../problems.ts";
 import type { Prefetch } from "./ports.ts";
+
+/** As many headers as a route's variants and key can list together. */
+const MAX_HEADERS = 32;
 
 export const prefetchBodySchema = z
   .strictObject({
@@ -43,6 +46,14 @@ export const prefetchBodySchema = z
       .refine((text) => parseDot(text) !== undefined, "must be the id of a purge's receipt")
       .optional()
       .meta({ description: "A purge's id: responses older than that purge do not count as warm" }),
+    headers: z
+      .record(z.string(), z.string())
+      .optional()
+      .meta({
+        description:
+          "Request headers for every URL. Each must be in its route's `variantHeaders` or `key.headers`, and be no cookie or credential",
+        example: { "Sec-Fetch-Site": "same-origin" },
+      }),
   })
   .meta({
     id: "PrefetchRequest",
@@ -62,7 +73,7 @@ export function readPrefetchBody(
   if (json.kind === "problem") return json;
   const parsed = readValue(prefetchBodySchema, json.value);
   if (parsed.kind === "problem") return parsed;
-  const { urls = [], sitemap, skip, regions, from, after } = parsed.value;
+  const { urls = [], sitemap, skip, regions, from, after, headers = {} } = parsed.value;
   const errors: BodyError[] = [];
   const known = new Set<string>();
   const read = (written: string, pointer: string): string => {
@@ -83,6 +94,9 @@ export function readPrefetchBody(
   if (urls.length === 0 && sitemapUrl === undefined)
     errors.push({ pointer: "", detail: "must have at least one URL, or a sitemap" });
   if (skip !== undefined && sitemap === undefined) errors.push({ pointer: "/skip", detail: "needs a sitemap" });
+  const lines = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value.trim()] as const);
+  const malformed = whyMalformed(lines);
+  if (malformed !== undefined) errors.push({ pointer: "/headers", detail: malformed });
   if (errors.length > 0) return invalidBody(errors);
   const all = regionsOf(config);
   return {
@@ -94,8 +108,19 @@ export function readPrefetchBody(
       regions: regions === undefined ? (from === undefined ? all : undefined) : [...new Set(regions)],
       from,
       after,
+      ...(lines.length > 0 && { headers: Object.fromEntries(lines) }),
     },
   };
+}
+
+/** Why these are no request headers. The text never has a value, nor an invalid name, which may contain one. */
+function whyMalformed(lines: readonly (readonly [name: string, value: string])[]): string | undefined {
+  if (lines.length > MAX_HEADERS) return `must have at most ${MAX_HEADERS} headers`;
+  if (lines.some(([name]) => !/^[\w!#$%&'*+.^`|~-]+$/.test(name)))
+    return "each key must be a header's name, such as Sec-Fetch-Site";
+  if (new Set(lines.map(([name]) => name)).size < lines.length) return "must not have a header twice";
+  const [name] = lines.find(([, value]) => !/^[\t -~]+$/.test(value)) ?? [];
+  return name === undefined ? undefined : `${name} must have a value of printable ASCII, on one line`;
 }
 
 // A prefetch accepts only hosts that this deployment serves: warming any other would only store one site's pages under

@@ -16,6 +16,8 @@ export interface Prefetch {
   readonly regions: readonly RegionId[] | undefined;
   readonly from?: string;
   readonly after?: string;
+  /** The request headers for every URL, by lower-case name. Sitemaps are requested without them. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
 export interface PrefetchPorts {
