@@ -41,6 +41,7 @@ import { CONFIG_NAME } from "../../package/locations.node.ts";
 import { fetchResponse } from "../../site/fetch-response.node.ts";
 import { addCommonOptions, type CommonOptions, connect } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
+import { collectHeader, type GivenHeaders, readHeaderOptions } from "../header-option.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { doctorText } from "../text/doctor-text.node.ts";
 
@@ -49,6 +50,7 @@ interface DoctorOptions extends CommonOptions {
   readonly url?: string;
   readonly from?: string;
   readonly cookie?: string;
+  readonly header?: readonly string[];
   readonly verbose?: boolean;
 }
 
@@ -71,6 +73,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       )
       .option("--from <country>", "the visitors' country; for a deployment, give this machine's country")
       .option("--cookie <name=value>", "also compare pages with this login cookie (default: MERIDIAN_COOKIE)")
+      .option("--header <line>", "a request header that the visitors send, repeatable", collectHeader)
       .option("--verbose", "also show the details of passed checks"),
   )
     .addHelpText(
@@ -81,6 +84,8 @@ Examples:
       Check this machine, and the local run if there is one.
   npx meridian doctor --url /shop/
       Start at another page.
+  npx meridian doctor --url /api/teas --header "X-Requested-With: fetch"
+      Check data that the origin sends only with a header.
   MERIDIAN_COOKIE="sid=..." npx meridian doctor
       Check also as a logged-in user.
   npx meridian doctor --api http://control.localhost:8787
@@ -105,6 +110,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   if (options.from !== undefined && country === undefined)
     command.error(`error: --from: ${whyNoPlace(options.from, "a country's code or name, such as DE or Germany")}`);
   const cookies = givenCookies(command, options, terminal);
+  const headers = givenHeaders(command, options);
   const client = connect(command, options, terminal);
   const begin = (what: string): void => {
     if (terminal.watched) terminal.err(`Checking ${what} ...`);
@@ -145,6 +151,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     page,
     country,
     cookies,
+    headers,
     tops,
     environment: terminal.environment,
   };
@@ -228,6 +235,15 @@ function givenCookies(command: Command, { cookie }: DoctorOptions, terminal: Ter
     loginCookiesIn(text) ??
     command.error(`error: ${name} takes name=value, or several with "; " between them, as in a browser's Cookie header`)
   );
+}
+
+/** The headers of `--header`. A cookie has its own option, because a logged-in user must not follow every link. */
+function givenHeaders(command: Command, { header }: DoctorOptions): GivenHeaders {
+  const read = readHeaderOptions(header);
+  if (read.kind === "invalid") return command.error(`error: ${read.detail}`);
+  if ("cookie" in read.headers)
+    command.error("error: --header takes no Cookie. Give it with --cookie or MERIDIAN_COOKIE");
+  return read.headers;
 }
 
 /**

@@ -2,7 +2,7 @@
 // pages both through the running CDN and directly from the origin (walk.ts). Routes and origins come from the control
 // API, because the configuration file may differ from what runs. But a remote API must not be able to direct secrets
 // elsewhere. So a secret from an environment variable goes only to an origin for which the file or `meridian up` names
-// it, and a logged-in user's cookie only to an origin that one of them names.
+// it, and a logged-in user's cookie or a credential of `--header` only to an origin that one of them names.
 
 import * as z from "zod";
 import { originKind } from "../../../config/deployment/platform-settings.ts";
@@ -29,7 +29,7 @@ import type { LoginInfo } from "./login-checks.ts";
 import { withoutSecrets } from "./login-cookie.ts";
 import { checkForms } from "./login-origin.ts";
 import { ACCESS_ADVICE, ACCESS_REFUSALS, isServedElsewhere, type ObservedUrl, type UrlPlan } from "./observation.ts";
-import { credentialsOf } from "./origin-credentials.ts";
+import { credentialsOf, mayLogIn, secretsIn } from "./origin-credentials.ts";
 import { passwordSecret } from "./password.ts";
 import { checkQuirks } from "./quirk-checks.ts";
 import type { SiteInfo } from "./site-checks.ts";
@@ -48,6 +48,8 @@ export interface SiteSources {
   readonly country?: string | undefined;
   /** The cookies of a logged-in user, as `name=value` pairs. */
   readonly cookies?: readonly string[] | undefined;
+  /** The headers of `--header`, by lower-case name. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly environment: Readonly<NodeJS.ProcessEnv>;
   /** The CDN's statistics of real traffic, which `meridian top` shows. */
   readonly tops?: TopsResponse | undefined;
@@ -75,15 +77,17 @@ export async function siteInfo(sources: SiteSources): Promise<SiteInfo> {
   start.password = "";
   // A local run has no TLS.
   if (door !== undefined) start.protocol = "http:";
-  const { cookies } = sources;
+  const { cookies, headers = {} } = sources;
   const country = sources.country ?? (door && admittedCountry(await planOf(start, settings, sources)));
-  const secrets = new Set(cookies);
+  const secrets = new Set([...(cookies ?? []), ...secretsIn(headers, start)]);
+  const isKnown = (origin: Origin): boolean =>
+    door !== undefined || inFile(sources).some(({ url }) => url === origin.url);
   const ports: WalkPorts = {
     cdn: door ?? start.origin,
     plan: async (url) => {
       const plan = await planOf(url, settings, { ...sources, country });
       for (const pair of plan ? credentialsOf(plan) : []) secrets.add(pair);
-      return plan;
+      return plan && withGivenHeaders(plan, headers, { url, start, isKnown });
     },
     get: async (request) => {
       const from = country !== undefined && { "meridian-from": country };
@@ -96,8 +100,6 @@ export async function siteInfo(sources: SiteSources): Promise<SiteInfo> {
   const [first, ...others] = await walkAsGuests(start, ports);
   if (first === undefined) return notCompared(`the CDN names no route for ${start}`);
   const urls = [first, ...others] as const;
-  const isKnown = (origin: Origin): boolean =>
-    door !== undefined || inFile(sources).some(({ url }) => url === origin.url);
   const login = cookies && (await loginInfo(cookies, urls, isKnown, ports));
   const forms = await checkForms(urls, ports.get);
   const purges = await sources.client.call(ROUTES.purges, { query: { limit: "1" } });
@@ -118,6 +120,22 @@ export async function siteInfo(sources: SiteSources): Promise<SiteInfo> {
     quirks,
     traffic: sources.tops,
   };
+}
+
+/**
+ * Adds the headers of `--header` to a URL's plan. Credentials are sent only for the `start` URL, because a link may
+ * trigger an action in their owner's name. They go directly to an origin only if a login cookie may.
+ */
+export function withGivenHeaders(
+  plan: UrlPlan,
+  headers: Readonly<Record<string, string>>,
+  { url, start, isKnown }: { readonly url: URL; readonly start: URL; readonly isKnown: (origin: Origin) => boolean },
+): UrlPlan {
+  const isStart = url.origin === start.origin && pathAndQuery(url) === pathAndQuery(start);
+  const sent = Object.entries(headers).filter(([name]) => isStart || !mayLogIn(name));
+  const [credential] = sent.find(([name]) => mayLogIn(name)) ?? [];
+  const notDirect = plan.notDirect ?? (credential ? whyNoSecret(credential, url, plan.origin, isKnown) : undefined);
+  return { ...plan, givenHeaders: Object.fromEntries(sent), notDirect };
 }
 
 const isOfTrialShop = ({ isTrial, origin }: UrlPlan): boolean => isTrial === true && isExampleOrigin(origin);
@@ -162,6 +180,16 @@ export function whyNoCookie(
   if (notDirect !== undefined) return { advice: notDirect.advice ?? anotherPage, reason: notDirect.reason };
   if (route.actions?.request?.remove?.some((name) => name.toLowerCase() === "cookie"))
     return { reason: `the route ${route.name} removes Cookie, so its origin sees no login`, advice: anotherPage };
+  return whyNoSecret("the cookie", url, origin, isKnown);
+}
+
+/** Why a user's secret must not be sent directly to the `origin` of a URL. `what` names the secret. */
+function whyNoSecret(
+  what: string,
+  url: URL,
+  origin: Origin,
+  isKnown: (origin: Origin) => boolean,
+): { readonly reason: string; readonly advice: string } | undefined {
   if (!isKnown(origin))
     return {
       reason: `the configuration file does not name ${origin.url}`,
@@ -169,7 +197,7 @@ export function whyNoCookie(
     };
   const { protocol, hostname } = new URL(origin.url);
   if (url.protocol === "https:" && protocol === "http:" && !isLoopback(hostname))
-    return { reason: `the cookie would travel to ${origin.url} unencrypted`, advice: "Give the origin an https URL" };
+    return { reason: `${what} would travel to ${origin.url} unencrypted`, advice: "Give the origin an https URL" };
   return undefined;
 }
 
@@ -237,7 +265,7 @@ async function planOf(
   } = result.value;
   const [route, origin] = [routes.find((each) => each.name === result.value.route), origins[name]];
   if (route === undefined || origin === undefined) return undefined;
-  const visitorHeaders = visitorHeadersFor(url, sources.tops?.advice ?? []);
+  const visitorHeaders = visitorHeadersFor(url, route, sources.tops?.advice ?? []);
   const originHeaders = { ...headersOfRoute(route, url, country), ...(country && { "meridian-country": country }) };
   const lacksCountry = country === undefined && result.value.byCountry?.some((rule) => rule !== "access");
   const { password, advice: forPassword } =

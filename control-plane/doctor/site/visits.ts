@@ -1,5 +1,6 @@
 // Requests one URL as two visitors, at the origin and through Meridian. Requests are GETs, one at a time, and go only to
-// the CDN and to the URL's configured origin. A URL usually costs 12 requests, and at most 37.
+// the CDN and to the URL's configured origin. A URL usually costs 12 requests, and at most 37, plus one for each
+// header of `--header`.
 
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../../config/runtime/http/browser-headers.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -16,8 +17,9 @@ import {
   type SiteRequest,
 } from "../../site/response.ts";
 import { differencesOf } from "./differences.ts";
-import { isBeingCompared, isMissingHeader } from "./misses.ts";
-import { hostAtOrigin, type ObservedUrl, type SeenVisit, type VariedResponse } from "./observation.ts";
+import { isBeingCompared, isMissingHeader, outlineOf } from "./misses.ts";
+import { hostAtOrigin, type ObservedUrl, type SeenVisit, stableValue, type VariedResponse } from "./observation.ts";
+import { inOrderOfRemoval } from "./visitor-headers.ts";
 
 export interface VisitPorts {
   /** Where the CDN accepts connections for the site. */
@@ -109,19 +111,40 @@ export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, por
   await play(CONFIRMATION);
   const usual = requestOf(observed, guests[0], "direct", ports);
   const varied: VariedResponse[] = [];
-  const ofVisitors = Object.keys(step.plan.visitorHeaders ?? {}).map((name) => [name] as const);
   // For a URL that returns no HTML, `Accept: application/json` may be tried too: an API such as CouchDB's responds
   // differently only to that.
   const isData = step.destination === "document" && observed.direct[0].every((visit) => htmlOf(visit) === "");
   const ofScripts = isData && isMissingHeader(observed) ? [["Accept", "application/json"] as const] : [];
-  for (const [header, value] of [...VARIATIONS, ...ofScripts, ...ofVisitors]) {
+  for (const [header, value] of [...VARIATIONS, ...ofScripts]) {
     const { [header.toLowerCase()]: _, ...others } = usual.headers;
     const headers = value === undefined ? others : { ...others, [header.toLowerCase()]: value };
     const response = await ports.get({ ...usual, headers });
-    if (!("status" in response) || isThrottled(response)) break;
+    if (!("status" in response) || isThrottled(response)) return { ...observed, varied };
     varied.push({ header, value, response });
   }
-  return { ...observed, varied };
+  return { ...observed, varied: [...varied, ...(await withoutExtraHeaders(observed, usual, ports))] };
+}
+
+/**
+ * Removes the guessed and given headers from the `usual` request, one after another. A header that made no difference
+ * stays removed, because an origin may accept any one of several: a CSRF check reads Referer if Sec-Fetch-Site is absent.
+ */
+async function withoutExtraHeaders(
+  { plan, direct }: ObservedUrl,
+  usual: SiteRequest,
+  ports: VisitPorts,
+): Promise<VariedResponse[]> {
+  const [outline, body] = [stableValue(direct[0], outlineOf), stableValue(direct[0], (visit) => visit.body)];
+  const varied: VariedResponse[] = [];
+  let { headers } = usual;
+  for (const header of inOrderOfRemoval(Object.keys({ ...plan.visitorHeaders, ...plan.givenHeaders }))) {
+    const { [header]: _, ...others } = headers;
+    const response = await ports.get({ ...usual, headers: others });
+    if (!("status" in response) || isThrottled(response)) break;
+    varied.push({ header, value: undefined, response });
+    if (outlineOf(response) === outline && response.body === (body ?? response.body)) headers = others;
+  }
+  return varied;
 }
 
 /** Requests a URL as a logged-in user and as a guest. */
@@ -181,6 +204,7 @@ function requestOf(observed: ObservedUrl, visitor: SiteVisitor, side: VisitSide,
     cookie: [analytics, ...visitor.jars[side].pairsFor(pathOnly(path))].join("; "),
     ...plan.visitorHeaders,
     ...(isCors && { origin: "https://other-site.example", "sec-fetch-mode": "cors" }),
+    ...plan.givenHeaders,
   };
   if (side === "through") return { server: cdn, path, headers: { ...headers, host: url.host } };
   return {
