@@ -1,5 +1,6 @@
 // Sends compressed text to a receiver of logs, traces or metrics, and interprets its response. A redirect never takes
 // the receiver's secret to another origin, and a login page never counts as a delivery.
+// A batch is retried after a timeout, 429, 502 to 504 or 520 to 530. The request log is retried after 408 and 500, too.
 
 import { gzipSync } from "node:zlib";
 import { LIMITS } from "../limits.ts";

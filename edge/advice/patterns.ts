@@ -2,6 +2,8 @@
 // narrow: a folder of files (`/img/*`), or one of items with ids (`/api/products/*`). Only files that are too many for a
 // screen get outer folders and types (`*.png`). No pattern matches another observed path, or takes requests from a later
 // route. Pages need none: they get their lifetime on their present route.
+// A route that would have to list more than ten single paths is not advised. Feeds are the exception: their route lists
+// the ten busiest at most.
 
 import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import type { Route } from "../../config/schema/schema.ts";

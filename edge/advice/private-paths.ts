@@ -1,6 +1,8 @@
 // Finds the paths that are not the same for everybody: there a visitor was refused, redirected or given something
 // private. Advice keeps its patterns off them (patterns.ts), or takes them out by an earlier route (exceptions.ts).
 // A 404 and a server error say nothing about who may read a path, so they do not count.
+// A path that never had content, such as a scanner's guess, needs no exception from `pageSeconds` or `key.query`,
+// because those cache no refusal or redirect.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";

@@ -2,6 +2,7 @@
 // seconds, and most isolates are too young to have done so. upstream/hanging-last.ts uses the findings.
 // **Decided: a finding takes two isolates, with no response in between.** So one isolate's bad connection moves no other
 // requests. A healthy site never writes the record. If the record is lost or late, each isolate finds out by itself.
+// A finding lasts 45 seconds, so a data centre with fewer requests than one in that time gains nothing.
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";

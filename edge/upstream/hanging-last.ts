@@ -3,6 +3,8 @@
 // Invariants: a finding changes only the order, so no origin is left out. No request waits for the record.
 // **Decided: reads and writes have separate findings.** A write waits for a health check, and a read does not. So a slow
 // `checkPath` alone moves forms to a backup, as it does without findings, but no pages.
+// Very near a region, a GET often leaves before the record arrives. A finding never moves a request from the primary to
+// a replica, which may lack the visitor's write.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { type Candidate, firstAlive } from "../../origin/failover.ts";

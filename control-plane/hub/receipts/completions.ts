@@ -2,7 +2,9 @@
 // region's hub stores this in its log of purges. Otherwise a complete purge would be `partial` again as soon as a
 // region that had confirmed it is lost. A purge's id is its dot: a hub's name and a counter, like `weur.7`.
 // The first hub tells the others while it responds to its client. That saves a round trip, but leaves two exceptions
-// (docs/reference/consistency.md#why-it-stays-complete).
+// (docs/reference/consistency.md#why-it-stays-complete). If that hub is lost first, the others report `complete` once
+// its region's leases have expired. A hub that has not learned of the completion, or has lost its log, reports
+// `partial` if it reaches neither a hub that knows nor a majority.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";

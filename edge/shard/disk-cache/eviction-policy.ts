@@ -1,6 +1,8 @@
 // The two orders in which a full disk evicts its rows: the setting `eviction` chooses one. Both orders are held in
 // memory, because the platform bills every written row. So a hit writes nothing, and after a restart all rows begin as
 // unused.
+// A large file's segments are not recognised as purged after a purge of tags or one with `keepImmutable`, so the policy
+// ranks them like any other row.
 
 import { type Bytes, bytes } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../limits.ts";
