@@ -56,6 +56,10 @@ const blocks = pages.flatMap(({ text }) => blocksOf(text));
 const player = blocks.find(({ text }) => text.includes("new Hls("));
 /** test/sites/resized-images.test.ts runs these. */
 const [srcset, loader] = ["srcset=", "image-loader.js"].map((mark) => blocks.find(({ text }) => text.includes(mark)));
+/** test/sites/deployments.test.ts runs nginx's line and the command. */
+const [serverLines, ship] = ["# nginx", "--prefetch dist"].map((mark) =>
+  blocks.find(({ text }) => text.includes(mark)),
+);
 /** An example without a configuration of its own has the one that a reader begins with. */
 const FIRST_CONFIG = blocksOf(pages.find(({ path }) => path.endsWith("your-site.md"))?.text ?? "").find(
   ({ file }) => file === CONFIG,
@@ -112,9 +116,16 @@ test("every block is a file that has a check, a check, an origin's headers, test
   const linesOf = (kind: string) =>
     blocks.flatMap(({ language, text }) => (language === kind ? text.trim().split("\n") : []));
   const isKnown = (block: Block) => block.file !== undefined || isCheck(block) || /^(?:sh|http)$/.test(block.language);
-  expect(blocks.filter((block) => !isKnown(block) && !isWorkflow(block))).toEqual([srcset, loader, player]);
+  expect(blocks.filter((block) => !isKnown(block) && !isWorkflow(block))).toEqual([
+    srcset,
+    loader,
+    serverLines,
+    player,
+  ]);
   const steps = blocks.filter(isWorkflow).flatMap(({ text }) => text.match(/(?<=run: ).+/g) ?? []);
-  expect([...linesOf("sh"), ...steps].filter((line) => !NEEDS_ACCOUNT_OR_TERMINAL.test(line))).toEqual([]);
+  expect([...linesOf("sh"), ...steps].filter((line) => !NEEDS_ACCOUNT_OR_TERMINAL.test(line))).toEqual([
+    ship?.text.trim(),
+  ]);
   const sent = Object.entries({ ...OWN_TTL, ...TAGS }).map((header) => header.join(": "));
   expect(linesOf("http").map((line) => line.toLowerCase())).toEqual(sent);
   const hasOutput = ({ text }: Block) => /^[^$\n]/m.test(text.replaceAll(THREE_TIMES, ""));

@@ -1,7 +1,7 @@
-// A real Vite build on nginx is deployed three times, as the recipe for static sites says, while tabs stay open in
-// Chromium. Each deployment deletes the files of the one before.
+// A real Vite build on nginx is deployed three times, while tabs stay open in Chromium. Each deployment deletes the
+// files of the one before. The configuration is the recipe for static sites. nginx's line and the command are the guide's.
 
-import { mkdir, readdir, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -12,7 +12,10 @@ import { run } from "./program.node.ts";
 import { recipeConfiguration } from "./recipes.node.ts";
 import { openBrowser, travel } from "./visitors.node.ts";
 
-const DIRECTIVES = 'location /assets/ { add_header Cache-Control "public, max-age=31536000, immutable"; }';
+const guide = await readFile(`${ROOT}docs/guide/purging.md`, "utf8");
+const lineOfGuide = (pattern: RegExp): string => pattern.exec(guide)?.[0] ?? expect.unreachable(`${pattern}`);
+const DIRECTIVES = lineOfGuide(/^location .*/m);
+const SHIP = lineOfGuide(/(?<=meridian )purge .*--prefetch dist.*/);
 
 /** An application with one lazy route. Every file differs between builds. */
 const sourcesOf = (build: number): Record<string, string> => ({
@@ -45,9 +48,9 @@ async function deploy(build: number): Promise<string[]> {
   const vite = `${ROOT}node_modules/vite/bin/vite.js`;
   await run(process.execPath, [vite, "build", "--outDir", nginx.root, "--emptyOutDir"], { cwd: folder });
   const paths = (await readdir(join(nginx.root, "assets"))).map((name) => `/assets/${name}`);
-  // Both commands fail unless everything is warm.
-  await cdn.command("prefetch", ...paths.map((path) => cdn.url + path), "--wait");
-  await cdn.command("purge", "--everything", "--keep-immutable", "--refill", "200", "--wait", "complete");
+  const words = SHIP.replace("https://www.example.com", cdn.url).split(" ");
+  // The command fails unless everything is warm.
+  await cdn.command(...words.map((word) => (word === "dist" ? nginx.root : word)), "--refill", "200");
   return paths;
 }
 
