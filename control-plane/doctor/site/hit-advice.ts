@@ -8,7 +8,7 @@ import { adviseOnProbes, type Probe, type ProbedSite } from "../../../edge/advic
 import { probeOf } from "../../site/probe.ts";
 import { neededHeaders } from "./header-advice.ts";
 import { changesByItself, isAboutChanges, missCauseOf, outlineOf } from "./misses.ts";
-import type { ObservedUrl, SeenVisit } from "./observation.ts";
+import type { Aspect, ObservedUrl, SeenVisit } from "./observation.ts";
 
 /** What the control API has said about the site. */
 export interface KnownSite extends Pick<ProbedSite, "traffic"> {
@@ -29,12 +29,15 @@ export const hitAdvice = (urls: readonly ObservedUrl[], site: KnownSite): Advice
 function probesOf(observed: ObservedUrl, { differingCookies = [] }: KnownSite): Probe[] {
   const { url, direct, through, plan } = observed;
   const isUnsteady = changesByItself(observed);
+  // One header may admit the request, and another select the body's format. The advice must name both.
+  const aspects: Aspect[] = isUnsteady ? [outlineOf] : [outlineOf, ({ body }) => body];
+  const needs = new Set(aspects.flatMap((aspect) => neededHeaders(observed, aspect) ?? []));
   const probe = (visit: SeenVisit, cause: string): Probe => ({
     ...probeOf(url.href, visit.sent, visit, plan.route),
     cause,
     isUnsteady,
     isDelivered: direct.some((visits) => visits.length === 0),
-    needs: neededHeaders(observed, outlineOf) ?? (isUnsteady ? undefined : neededHeaders(observed, ({ body }) => body)),
+    needs: needs.size === 0 ? undefined : [...needs],
   });
   const ofGuests = ([0, 1] as const).flatMap((guest): Probe[] => {
     const last = through[guest].at(-1);

@@ -34,6 +34,7 @@ beforeAll(async () => {
     const isOwn = headers["sec-fetch-site"] ? headers["sec-fetch-site"] === "same-origin" : "referer" in headers;
     const isAdmitted = path === "/versioned" ? headers["x-build"] === "build-2041" : isOwn;
     if (!isAdmitted) return void response.writeHead(403, { "content-type": "text/plain" }).end("Forbidden");
+    if ("x-tsr-serverfn" in headers) return send("application/json", '{"result":["tea"]}');
     send("application/json", JSON.stringify([headers["accept-language"] === "de" ? "Tee" : "tea"]));
   });
   await new Promise<void>((resolve) => site.listen(0, "127.0.0.1", resolve));
@@ -71,13 +72,13 @@ const call = (path: string, more: Record<string, string> = {}) =>
 describe("doctor", () => {
   const doctor = (...words: string[]) => runCommand(doctorCommand, ["doctor", ...words], { folder });
 
-  test("finds Sec-Fetch-Site on a path with an id, although Referer would do too", async () => {
+  test("finds both headers of a path with an id, although Referer could replace Sec-Fetch-Site", async () => {
     const adviceAfterCall = async () => {
-      await call(WITH_ID, { referer: url("/") });
+      await call(WITH_ID, { referer: url("/"), "x-tsr-serverfn": "true" });
       return JSON.stringify((await cdn.api("/v1/top")).json);
     };
     await expect.poll(adviceAfterCall, { timeout: 30_000 }).toContain("doctor --url /call/ID");
-    expect((await doctor("--url", WITH_ID)).out).toContain('variantHeaders: ["Sec-Fetch-Site"]');
+    expect((await doctor("--url", WITH_ID)).out).toContain('variantHeaders: ["Sec-Fetch-Site", "X-Tsr-Serverfn"]');
   });
 
   test("sends Sec-Fetch-Site once the route lists it", async () => {
