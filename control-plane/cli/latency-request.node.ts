@@ -14,6 +14,7 @@ import { requestPath } from "../latency/request-path.ts";
 import { readRun } from "../local/installation.node.ts";
 import type { RunRecord } from "../local/state/state-files.ts";
 import type { CommonOptions } from "./common-options.node.ts";
+import { type GivenHeaders, readHeaderOptions } from "./header-option.ts";
 import type { Terminal } from "./terminal.node.ts";
 
 /**
@@ -27,13 +28,17 @@ const DEFAULT_FRONT_DOOR = "http://127.0.0.1:8787";
  * The defaults of `--samples`: enough for one run's table, and enough to compare the p90 of two runs from five places.
  */
 const SAMPLES = { alone: 30, compared: 100 };
+/** The defaults with `--page`. A view has many requests, and each round takes seconds. */
+const PAGE_SAMPLES = { alone: 10, compared: 30 };
 
 export interface LatencyOptions extends CommonOptions {
   readonly places?: string;
   readonly samples?: number;
   readonly path?: string;
   readonly url?: string;
+  readonly page?: true;
   readonly host?: string;
+  readonly header?: readonly string[];
   readonly direct?: string;
   readonly html?: string;
   readonly concurrency: number;
@@ -51,7 +56,9 @@ export interface LatencyRequest {
   readonly places?: readonly ProbePlace[];
   /** The local run, if it is the CDN being measured. */
   readonly run?: RunRecord;
+  readonly headers: GivenHeaders;
   readonly samples: number;
+  readonly concurrency: number;
   readonly baseline?: SavedRun;
   readonly limits: readonly SlowdownLimit[];
   readonly options: LatencyOptions;
@@ -78,7 +85,14 @@ export async function readLatencyRequest(command: Command, terminal: Terminal): 
     if (own !== "/" && own !== path)
       usage(`${option} has the path ${own}, but ${path} would be measured: give one path, in --path`);
   }
-  if (command.getOptionValueSource("concurrency") === "cli" && (options.rate ?? options.probes) !== undefined) {
+  const given = readHeaderOptions(options.header);
+  if (given.kind === "invalid") return usage(given.detail);
+  if (options.header !== undefined && options.probes !== undefined)
+    usage("--header cannot be used with --probes, whose measurements are public");
+  if (options.page && (options.rate ?? options.probes) !== undefined)
+    usage("--page cannot be used with --rate or --probes");
+  const hasConcurrency = command.getOptionValueSource("concurrency") === "cli";
+  if (hasConcurrency && (options.rate ?? options.probes) !== undefined) {
     usage("--concurrency cannot be used with --rate or --probes");
   }
   if (options.html !== undefined && options.save !== undefined && resolve(options.html) === resolve(options.save)) {
@@ -96,20 +110,32 @@ export async function readLatencyRequest(command: Command, terminal: Terminal): 
   }
   const limits = (options.failIf ?? []).map(
     (text) =>
-      parseSlowdownLimit(text) ??
+      parseSlowdownLimit(text, options.page && ["warm"]) ??
       usage(`--fail-if takes a percentile and how much slower it may become, as in p90+10% or warm:p50+5ms: "${text}"`),
   );
+  // Page views have no `first` series, and too few `cold` ones for a confidence interval.
+  const unfit = limits.find(({ kinds }) => options.page && (kinds.includes("cold") || kinds.includes("first")));
+  if (unfit) usage(`with --page, --fail-if checks warm or direct views, as in warm:p50+10%: "${unfit.text}"`);
   await mustBeWritable("--html", options.html, usage);
   await mustBeWritable("--save", options.save, usage);
   const isCompared = options.save !== undefined || options.compare !== undefined;
+  const baseline = options.compare === undefined ? undefined : await readSavedRun(options.compare);
+  if (baseline && Boolean(baseline.page) !== Boolean(options.page))
+    usage(
+      `${options.compare} was measured ${baseline.page ? "with --page: add" : "without --page: leave out"} that option`,
+    );
+  const usualSamples = options.page ? PAGE_SAMPLES : SAMPLES;
   return {
     url,
     direct,
     path,
     places: named?.places,
     run: isRun ? run : undefined,
-    samples: options.samples ?? (isCompared ? SAMPLES.compared : SAMPLES.alone),
-    baseline: options.compare === undefined ? undefined : await readSavedRun(options.compare),
+    headers: given.headers,
+    samples: options.samples ?? (isCompared ? usualSamples.compared : usualSamples.alone),
+    // One page view already has several requests at once.
+    concurrency: options.page && !hasConcurrency ? 1 : options.concurrency,
+    baseline,
     limits,
     options,
     usage,

@@ -15,11 +15,18 @@ export const LATENCY_LIMITS = {
    * there are just enough to compare two runs.
    */
   latencyVisits: 12,
+  /** The files of a page view. Each is requested in every view, also from the origin. */
+  pageFiles: 50,
+  /**
+   * The views per place that imitate a region's first visitor. Each spends some of the allowance for warming regions,
+   * so more would measure a CDN that has stopped warming.
+   */
+  firstVisitors: 3,
   /** How long a probe waits for a response's head, and for the next part of its body. */
   probeTimeoutMillis: 60_000,
   /**
-   * A probe reads at most this much of a body, and for at most this long, since some bodies never end: only the head is
-   * measured, and reading the rest only preserves the connection.
+   * A probe reads at most this much of a body, and for at most this long, since some bodies never end. A page view
+   * leaves out a file that exceeds either.
    */
   probeBodyBytes: 4 * MiB,
   probeBodyMillis: 5_000,

@@ -4,7 +4,7 @@
 
 import { geoInterpolate } from "d3-geo";
 import { type Coordinates, REGION_IDS, REGIONS } from "../../config/runtime/geo/regions.ts";
-import type { PlaceReport } from "./report.ts";
+import { type PlaceReport, timesOf } from "./report.ts";
 import { escapeHtml } from "./text.ts";
 
 /** The land's outline, and the projection of a place onto it (`config/runtime/geo/world-outline.node.ts`). */
@@ -40,7 +40,7 @@ export function drawMap(outline: Outline, places: readonly PlaceReport[], width:
   const known = places.flatMap((report) => (report.place ? [{ report, point: outline.project(report.place) }] : []));
   for (const { point } of known) labels.occupy(point[0] - 5, point[1] - 5, 10, 10);
   for (const { report, point } of known) {
-    const warm = report.series.warm?.timeToFirstByte?.p50;
+    const warm = timesOf(report.series.warm)?.p50;
     const speed = warm === undefined ? "unknown" : `speed-${speedOf(warm)}`;
     const region = REGION_IDS.find((id) => id === report.region);
     if (region && report.place) {

@@ -20,7 +20,7 @@ import type { LatencyReport } from "./report.ts";
 import { Collector } from "./summary.ts";
 
 /** The pause before imitating a visit's first request, so that the edge's default lease expires. */
-const VISIT_PAUSE_MILLIS = 1_100;
+export const VISIT_PAUSE_MILLIS = 1_100;
 /**
  * At a fixed request rate, the pool has this many seconds' worth of connections. Each connection is thus reused this
  * often: slowly enough for a response, but before an idle timeout.
@@ -38,6 +38,8 @@ export interface MeasureOptions {
   readonly host?: string | undefined;
   /** Path with optional query. */
   readonly path: string;
+  /** The user's headers, by lower-case name, for every request. They may be secret, so no report has them. */
+  readonly headers?: Readonly<Record<string, string>>;
   readonly places: readonly ProbePlace[];
   /**
    * `placed`: each request names its place in `Meridian-From`. `here`: the CDN uses this machine's address, and
@@ -62,8 +64,8 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
   const plan = planProbes({ places: options.places.length, kinds, samples: options.samples, random: Math.random });
   const collector = new Collector(options.places);
   const run = randomBytes(6).toString("hex");
-  const startedAt = epochMillis(Date.now());
-  const machineBusy = watchProcessors();
+  const finish = startReport(options);
+  const commonHeaders = { ...MEASURING_HEADERS, ...options.headers };
   const concurrency =
     perSecond === undefined
       ? options.concurrency
@@ -99,7 +101,7 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
     }
   } else {
     // Open all connections first, so that no counted request includes connecting.
-    await Promise.all([...toCdn, ...toOrigin].map((connection) => connection.probe(path, { ...MEASURING_HEADERS })));
+    await Promise.all([...toCdn, ...toOrigin].map((connection) => connection.probe(path, commonHeaders)));
     await inLanes(
       plan.filter(({ round }) => round === 0),
       options.concurrency,
@@ -114,41 +116,60 @@ export async function measure(options: MeasureOptions): Promise<LatencyReport> {
   }
   await Promise.all([...toCdn, ...toOrigin].map((connection) => connection.close()));
   const newConnection = await measureNewConnections(new URL(`${origin}${path}`), {
-    ...MEASURING_HEADERS,
+    ...commonHeaders,
     ...(host && { host }),
   });
+  return finish({ concurrency, perSecond, newConnection, places: collector.reports() });
+}
 
-  const report = {
-    v: 1 as const,
-    url: measuredUrl(origin, path, host),
-    directUrl: directOrigin === undefined ? undefined : new URL(`${directOrigin}${path}`).href,
-    startedAt,
-    tookMillis: millis(Date.now() - startedAt),
-    samples: options.samples,
-    concurrency,
-    perSecond,
-    machineBusy: machineBusy(),
-    newConnection,
-    clients: options.clients,
-    places: collector.reports(),
+type Results = Pick<LatencyReport, "concurrency" | "perSecond" | "newConnection" | "page" | "places">;
+
+/** Begins to time a run. The returned function makes the report of the run's results. */
+export function startReport(options: MeasureOptions): (results: Results) => LatencyReport {
+  const { origin, directOrigin, host, path, samples, clients } = options;
+  const startedAt = epochMillis(Date.now());
+  const machineBusy = watchProcessors();
+  return (results) => {
+    const report = {
+      v: 1 as const,
+      url: measuredUrl(origin, path, host),
+      directUrl: directOrigin === undefined ? undefined : new URL(`${directOrigin}${path}`).href,
+      startedAt,
+      tookMillis: millis(Date.now() - startedAt),
+      samples,
+      machineBusy: machineBusy(),
+      clients,
+      ...results,
+    };
+    return { ...report, notes: notesOn(report) };
   };
-  return { ...report, notes: notesOn(report) };
 }
 
 /** The URL as the CDN sees it. */
 export const measuredUrl = (origin: string, path: string, host = new URL(origin).host): string =>
   new URL(`${new URL(origin).protocol}//${host}${path}`).href;
 
-function requestOf(
-  { kind, place, sequence }: Probe,
-  run: string,
+interface ProbeRequest {
+  readonly target: string;
+  readonly headers: Record<string, string>;
+}
+
+function requestOf({ kind, place, sequence }: Probe, run: string, options: MeasureOptions): ProbeRequest {
+  const path = kind === "cold" ? coldPath(options.path, `${run}-${sequence}`) : options.path;
+  const { target, headers } = addressOf(options, path, kind, options.places[place] as ProbePlace);
+  return { target, headers: { ...MEASURING_HEADERS, ...headers } };
+}
+
+/** Addresses a request for `path` from a place to the CDN or its origin, and adds the user's headers. */
+export function addressOf(
   options: MeasureOptions,
-): { readonly target: string; readonly headers: Record<string, string> } {
-  const { path, host = new URL(options.origin).host } = options;
-  const { from, origin } = options.places[place] ?? {};
-  const headers = { ...MEASURING_HEADERS, ...(options.clients === "placed" && from && { "meridian-from": from }) };
-  if (kind !== "direct")
-    return { target: kind === "cold" ? coldPath(path, `${run}-${sequence}`) : path, headers: { ...headers, host } };
+  path: string,
+  kind: ProbeKind,
+  { from, origin }: ProbePlace,
+): ProbeRequest {
+  const { host = new URL(options.origin).host } = options;
+  const headers = { ...options.headers, ...(options.clients === "placed" && from && { "meridian-from": from }) };
+  if (kind !== "direct") return { target: path, headers: { ...headers, host } };
   return {
     target: origin?.path ?? path,
     headers: { ...headers, ...(origin && { host, "meridian-origin": origin.name }) },
@@ -156,7 +177,11 @@ function requestOf(
 }
 
 /** Sends the probes in order, `lanes` at a time. */
-async function inLanes(plan: readonly Probe[], lanes: number, make: (probe: Probe) => Promise<void>): Promise<void> {
+export async function inLanes(
+  plan: readonly Probe[],
+  lanes: number,
+  make: (probe: Probe) => Promise<void>,
+): Promise<void> {
   let next = 0;
   const lane = async (): Promise<void> => {
     for (let probe = plan[next++]; probe !== undefined; probe = plan[next++]) await make(probe);

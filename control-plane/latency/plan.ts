@@ -5,7 +5,7 @@
 /**
  * The kinds of probe. `cold`: a URL never requested before. `warm`: a repeated URL right after another request, like
  * the rest of a page. `first`: that URL after a pause that ends the edge's lease, like a visit's first request.
- * `direct`: the origin without the CDN.
+ * `direct`: the origin without the CDN. For page views, `cold` is a region's first visitor and `warm` a later one.
  */
 export const PROBE_KINDS = ["cold", "warm", "first", "direct"] as const;
 export type ProbeKind = (typeof PROBE_KINDS)[number];
@@ -46,6 +46,32 @@ export function planProbes({ places, kinds, samples, random }: PlanOptions): Pro
 export function planVisits({ places, samples, random }: Omit<PlanOptions, "kinds">): Probe[][] {
   const counted = planProbes({ places, kinds: ["first"], samples, random }).filter(({ round }) => round > 0);
   return [...Map.groupBy(counted, ({ round }) => round).values()];
+}
+
+/** Views that share one empty cache. The numbers are indexes of places. */
+export interface FirstVisitors {
+  /** The place that visits beforehand, and is not counted. Undefined if no other region can. */
+  readonly earlier: number | undefined;
+  readonly visitors: number[];
+}
+
+/**
+ * Groups the first `measured` places so that each is the first visitor of its region, after a visitor in another
+ * region. `regions` has each place's region. Few groups spare the origin and the allowance for warming.
+ */
+export function planFirstVisitors(regions: readonly (string | undefined)[], measured: number): FirstVisitors[] {
+  const groups: FirstVisitors[] = [];
+  for (const [place, region] of regions.slice(0, measured).entries()) {
+    if (region === undefined) continue;
+    const group = groups.find(
+      ({ earlier, visitors }) =>
+        earlier !== undefined && [earlier, ...visitors].every((other) => regions[other] !== region),
+    );
+    const earlier = regions.findIndex((other) => other !== undefined && other !== region);
+    if (group) group.visitors.push(place);
+    else groups.push({ earlier: earlier < 0 ? undefined : earlier, visitors: [place] });
+  }
+  return groups;
 }
 
 /** Fisher-Yates: every order is equally likely. */

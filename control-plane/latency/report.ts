@@ -1,6 +1,6 @@
 // The types of a latency report, which `--json` prints and the table and the page show. Times are milliseconds with
 // three decimals, from writing the request to an open connection until the response's head has been read, without
-// connecting.
+// connecting. A page view lasts until the last byte of its last file.
 
 import type { HitSource } from "../../config/runtime/metrics/hit-source.ts";
 import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
@@ -24,12 +24,16 @@ export interface Series {
   readonly errors: number;
   /** Errors by message, most frequent first; at most five. */
   readonly errorKinds: Readonly<Record<string, number>>;
-  /** Absent if no probe succeeded. */
+  /** Absent if no probe succeeded, and for page views. */
   readonly timeToFirstByte?: LatencyDistribution;
+  /** The times of whole page views. Each view is one probe, but the counts by response include its files. */
+  readonly pageView?: LatencyDistribution;
+  /** The file of the page views with the highest median time, from its request to its last byte. */
+  readonly slowestFile?: { readonly path: string; readonly p50: Millis };
   /** The median time until the whole body has arrived; absent if no body was read whole. */
   readonly timeToLastByteP50?: Millis;
   /**
-   * Every counted time to first byte, in the order of the responses, so that a later run can be compared with this one.
+   * Every counted time, in the order of the responses, so that a later run can be compared with this one.
    */
   readonly times: readonly Millis[];
   /** Responses by cache result: `hit`, `stale hit`, `revalidated`, `miss`, `bypass`, `unknown`. */
@@ -62,6 +66,10 @@ export interface ConnectionPhases {
   readonly lastByte?: Millis;
 }
 
+/** What a series measured: whole page views, or else the time to first byte. */
+export const timesOf = (series: Series | undefined): LatencyDistribution | undefined =>
+  series?.pageView ?? series?.timeToFirstByte;
+
 export interface PlaceReport extends ProbePlace {
   /** The region that served most of this place's probes through the CDN. */
   readonly region?: string;
@@ -77,6 +85,8 @@ export interface LatencyReport {
   /** The measured URL, and the origin's if it was measured too. */
   readonly url: string;
   readonly directUrl?: string;
+  /** Set if whole page views were measured. `files` has the paths that each view loaded after the page. */
+  readonly page?: { readonly files: readonly string[] };
   readonly startedAt: EpochMillis;
   readonly tookMillis: Millis;
   readonly samples: number;

@@ -1,6 +1,7 @@
 // Where a measurement's clients and its origin are, according to the local run and the control API.
 
 import { isRegionId, REGION_IDS, REGIONS } from "../../config/runtime/geo/regions.ts";
+import { remembered } from "../../config/runtime/memoized.ts";
 import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import type { ApiExplanation } from "../api/observe/explanation.ts";
 import { ROUTES } from "../api/routes.ts";
@@ -45,6 +46,25 @@ export async function explainPlaces(
   for (let at = 0; at < places.length; at += CONCURRENT_EXPLANATIONS)
     explained.push(...(await Promise.all(places.slice(at, at + CONCURRENT_EXPLANATIONS).map(explain))));
   return explained;
+}
+
+/**
+ * Returns a function that finds the origin of a page's file in the local run. Each file is explained once, for the first
+ * place. If it comes from that place's origin of the page, each place gets it from its own, which may be a replica.
+ */
+export function originsOfFiles(
+  places: readonly ProbePlace[],
+  site: string,
+  client: ApiClient,
+): (path: string, place: ProbePlace) => Promise<ProbePlace["origin"]> {
+  const explained = new Map<string, Promise<ExplainedPlace[]>>();
+  return async (path, place) => {
+    const explain = () => explainPlaces(places.slice(0, 1), `${new URL(site).origin}${path}`, client, "local-run");
+    const served = (await remembered(explained, path, explain))[0]?.served;
+    const isElsewhere = served !== undefined && served.origin.name !== places[0]?.origin?.name;
+    const name = isElsewhere ? served.origin.name : place.origin?.name;
+    return name === undefined ? undefined : { name, path: served?.originPath };
+  };
 }
 
 /** Whether Meridian refuses or redirects a place's visitors, and a rule by country may be the reason. */

@@ -22,6 +22,23 @@ export type ProbeResult =
     }
   | ProbeFailure;
 
+/** The page or a file of a page view. `took` lasts from its request to its last byte. */
+export interface TimedResponse {
+  readonly kind: "loaded";
+  readonly name: string;
+  readonly observation: Observation;
+  readonly took: Millis;
+}
+
+export type ViewResult =
+  | {
+      readonly kind: "viewed";
+      readonly took: Millis;
+      readonly page: TimedResponse;
+      readonly files: readonly TimedResponse[];
+    }
+  | ProbeFailure;
+
 /**
  * A failed probe. Any status other than 2xx is a failure, because the time of an error page or a redirect says nothing
  * about the site.
@@ -41,7 +58,9 @@ export interface ProbeFailure {
 
 interface LatencyCounters {
   errors: number;
-  /** The times to first byte, in the order of the responses. */
+  /** For page views, each file's times by its name. */
+  files?: Map<string, Millis[]>;
+  /** The times to first byte or of page views, in the order of the responses. */
   readonly times: Millis[];
   readonly lastByte: Millis[];
   readonly timings: Map<string, Millis[]>;
@@ -61,7 +80,7 @@ export class Collector {
     this.#places = places;
   }
 
-  add(probe: Probe, result: ProbeResult): void {
+  add(probe: Probe, result: ProbeResult | ViewResult): void {
     if (probe.round === 0) return;
     const counters = this.#countersOf(probe.place, probe.kind);
     if (result.kind === "failed") {
@@ -69,17 +88,17 @@ export class Collector {
       increment(counters.errorKinds, result.reason);
       return;
     }
+    if (result.kind === "viewed") {
+      counters.times.push(rounded(result.took));
+      counters.files ??= new Map();
+      for (const { name, took } of result.files) remembered(counters.files, name, () => []).push(rounded(took));
+      for (const { observation } of [result.page, ...result.files]) countResponse(counters, observation);
+      return;
+    }
     const { observation } = result;
     counters.times.push(rounded(result.timeToFirstByte));
     if (result.timeToLastByte !== undefined) counters.lastByte.push(rounded(result.timeToLastByte));
-    increment(counters.outcomes, outcomeName(observation.outcome));
-    const { outcome } = observation;
-    if (outcome.kind === "hit") {
-      counters.hitsFrom ??= { edge: 0, confirmed: 0, region: 0 };
-      counters.hitsFrom[outcome.tier === "edge" ? "edge" : outcome.confirmed ? "confirmed" : "region"]++;
-    }
-    increment(counters.statuses, String(observation.status));
-    if (observation.region !== undefined) increment(counters.regions, observation.region);
+    countResponse(counters, observation);
     for (const [tier, milliseconds] of Object.entries(observation.timings)) {
       const times = remembered(counters.timings, tier, () => []);
       times.push(millis(milliseconds));
@@ -125,12 +144,25 @@ export class Collector {
   }
 }
 
-function seriesOf({ times, lastByte, ...counters }: LatencyCounters): Series {
+function countResponse(counters: LatencyCounters, { outcome, status, region }: Observation): void {
+  increment(counters.outcomes, outcomeName(outcome));
+  if (outcome.kind === "hit") {
+    counters.hitsFrom ??= { edge: 0, confirmed: 0, region: 0 };
+    counters.hitsFrom[outcome.tier === "edge" ? "edge" : outcome.confirmed ? "confirmed" : "region"]++;
+  }
+  increment(counters.statuses, String(status));
+  if (region !== undefined) increment(counters.regions, region);
+}
+
+function seriesOf({ times, lastByte, files, ...counters }: LatencyCounters): Series {
+  const medians = [...(files ?? [])].map(([path, ofFile]) => ({ path, p50: medianOf(ofFile) }));
+  const [slowestFile] = medians.sort((a, b) => b.p50 - a.p50);
   return {
     count: times.length,
     errors: counters.errors,
     errorKinds: Object.fromEntries(ranked(counters.errorKinds).slice(0, 5)),
-    ...(times.length === 0 ? {} : { timeToFirstByte: distribution(times) }),
+    ...(times.length === 0 ? {} : { [files ? "pageView" : "timeToFirstByte"]: distribution(times) }),
+    ...(slowestFile && { slowestFile }),
     ...(lastByte.length === 0 ? {} : { timeToLastByteP50: medianOf(lastByte) }),
     times,
     outcomes: Object.fromEntries(ranked(counters.outcomes)),

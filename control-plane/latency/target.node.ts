@@ -19,6 +19,12 @@ export type MeasurementTarget =
   | { readonly kind: "here" }
   | { readonly kind: "unusable"; readonly failure: ProbeFailure };
 
+interface InspectOptions {
+  readonly places?: readonly ProbePlace[];
+  readonly host?: string | undefined;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
 /** Places on opposite sides of the earth: Tokyo, Johannesburg, Ashburn. */
 const FAR_APART = ["35.68,139.69", "-26.2,28.05", "39.04,-77.49"];
 
@@ -30,13 +36,18 @@ export async function inspectTarget(
   origin: string,
   path: string,
   timeoutMillis: number = INSPECT_TIMEOUT_MILLIS,
-  { places = [], host }: { readonly places?: readonly ProbePlace[]; readonly host?: string | undefined } = {},
+  { places = [], host, headers }: InspectOptions = {},
 ): Promise<MeasurementTarget> {
   // Probe in parallel, so that a silent CDN is reported after one timeout.
   const results = await Promise.all(
     [...places.flatMap(({ from }) => from ?? []), ...FAR_APART].map(async (from) => {
       const prober = new Prober(origin, { ...LATENCY_LIMITS, probeTimeoutMillis: timeoutMillis });
-      const result = await prober.probe(path, { ...MEASURING_HEADERS, ...(host && { host }), "meridian-from": from });
+      const result = await prober.probe(path, {
+        ...MEASURING_HEADERS,
+        ...headers,
+        ...(host && { host }),
+        "meridian-from": from,
+      });
       await prober.close();
       return result;
     }),

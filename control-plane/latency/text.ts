@@ -5,10 +5,29 @@ import type { Millis } from "../../config/runtime/units.ts";
 import type { QuantileChange } from "./compare/compare.ts";
 import { hitShare } from "./notes.ts";
 import type { ProbeKind } from "./plan.ts";
-import type { LatencyReport, Series } from "./report.ts";
+import { type LatencyReport, type Series, timesOf } from "./report.ts";
 
 /** The caveat shown with the times of a local run. */
 export const EMULATED = "Distances are emulated on this machine, unless the run has --no-delay.";
+
+/** What a run's times are. */
+export const measureOf = ({ page }: { readonly page?: unknown }): string => (page ? "page view" : "time to first byte");
+
+/** What the series of page views stand for. */
+export const VISITORS: Readonly<Partial<Record<ProbeKind, string>>> = {
+  cold: "a region's first visitor",
+  warm: "a later visitor",
+  direct: "the origin without Meridian",
+};
+
+/** The caveat shown with the times of page views. */
+export const UNLIKE_A_BROWSER =
+  "A real browser also connects first, runs scripts, and loads other hosts' files and those that styles, scripts and " +
+  "srcset name. It starts on files before the page has ended, delays lazy pictures, and has its own cache and cookies.";
+
+/** `/app.js 41.2`: the slowest file of a series of page views, with its median time. */
+export const formatSlowest = ({ slowestFile }: Series): string =>
+  slowestFile ? `${slowestFile.path} ${formatMillis(slowestFile.p50)}` : "";
 
 /** Escapes text for HTML content or a quoted attribute. */
 export const escapeHtml = (text: string): string =>
@@ -33,7 +52,7 @@ export const formatSources = ({ hitsFrom }: Series): string =>
 
 /** The median of the places' p50 values; undefined if no place has responses of this kind. */
 export const middleOf = ({ places }: LatencyReport, kind: ProbeKind): number | undefined =>
-  median(places.flatMap((place) => place.series[kind]?.timeToFirstByte?.p50 ?? []));
+  median(places.flatMap((place) => timesOf(place.series[kind])?.p50 ?? []));
 
 /** The tiers in the order of a request. */
 const TIERS = ["edge", "route", "shard", "shield", "origin"];

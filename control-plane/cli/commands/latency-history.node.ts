@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { millis } from "../../../config/runtime/units.ts";
 import { isEmulated, type LatencyTrend, type PastRun, readHistory, trendsOf } from "../../latency/history/history.ts";
 import { historyFile, readHistoryFile } from "../../latency/history/history-file.node.ts";
-import { EMULATED, formatMillis, percent } from "../../latency/text.ts";
+import { EMULATED, formatMillis, measureOf, percent } from "../../latency/text.ts";
 import type { CommonOptions } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
 import { wholeNumber } from "../option-values.node.ts";
@@ -61,11 +61,12 @@ async function history({ url = "", last, json }: HistoryOptions, terminal: Termi
  */
 function historyText(trends: readonly LatencyTrend[], runs: readonly PastRun[], terminal: Terminal): string {
   const { colours } = terminal;
-  const urls = Map.groupBy(trends, ({ url, perSecond }) =>
-    perSecond === undefined ? url : `${url} at ${perSecond} requests a second`,
-  );
-  return [...urls]
-    .map(([url, series]) => {
+  const titled = Map.groupBy(trends, (trend) => {
+    const rate = trend.perSecond === undefined ? "" : ` at ${trend.perSecond} requests a second`;
+    return `${colours.bold(trend.url + rate)}  ${measureOf(trend)} in milliseconds`;
+  });
+  return [...titled]
+    .map(([title, series]) => {
       const rows = series.map(({ place, kind, p50, latestP90, usualP50, latest }, index) => {
         const now = p50.at(-1) as number;
         const paint = latest === "slower" ? colours.red : latest === "faster" ? colours.green : (text: string) => text;
@@ -88,7 +89,7 @@ function historyText(trends: readonly LatencyTrend[], runs: readonly PastRun[], 
         "P50 OF EACH RUN, FROM 0",
       ];
       const note = runs.some((run) => run.url === series[0]?.url && isEmulated(run)) ? `\n\n${EMULATED}` : "";
-      return `${colours.bold(url)}  time to first byte in milliseconds\n\n${drawTable(columns, rows, terminal)}${note}`;
+      return `${title}\n\n${drawTable(columns, rows, terminal)}${note}`;
     })
     .join("\n\n");
 }

@@ -1,5 +1,5 @@
-// `meridian latency`: time to first byte for clients in several places, cold, warm and without the CDN. This file has
-// the options; ../latency-request.node.ts reads them, and control-plane/latency/ measures.
+// `meridian latency`: time to first byte or of a page view in several places, cold, warm and without the CDN. This file
+// has the options; ../latency-request.node.ts reads them, and control-plane/latency/ measures.
 
 import { type Command, Option } from "commander";
 import { millis } from "../../../config/runtime/units.ts";
@@ -8,6 +8,7 @@ import { repeatEvery } from "../../latency/history/schedule.ts";
 import { LATENCY_LIMITS } from "../../latency/limits.ts";
 import { addCommonOptions, clientFor, nameLocalRun } from "../common-options.node.ts";
 import { EXIT, type ExitCode } from "../exit-codes.ts";
+import { collectHeader } from "../header-option.ts";
 import { type LatencyOptions, readLatencyRequest } from "../latency-request.node.ts";
 import { runLatency } from "../latency-run.node.ts";
 import { interval, wholeNumber } from "../option-values.node.ts";
@@ -30,19 +31,21 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   const latency = program.command("latency");
   addCommonOptions(
     latency
-      .description("measure time to first byte from several places, cold, warm and without the CDN")
+      .description("measure time to first byte or page views from several places, with and without the CDN")
+      .option("--page", "time whole page views: the page, and then its styles, scripts and pictures")
       .option(
         "--places <list>",
         "countries, IP addresses or latitude,longitude: JP,DE,BR (default: one place per region)",
       )
       .option(
         "--samples <n>",
-        "probes per place and kind (default: 30; 100 with --save or --compare)",
+        "probes per place and kind (default: 30, or 100 with --save or --compare; with --page 10 or 30)",
         wholeNumber(1, LATENCY_LIMITS.latencySamples),
       )
       .option("--path <path>", "path and optional query to request (default: /)")
       .option("--url <url>", "the deployment to measure (default: the local run's front door, http://127.0.0.1:8787)")
       .option("--host <host>", "the Host header, for a local run with routes by host")
+      .option("--header <line>", "send this header with every request, also to the origin (repeatable)", collectHeader)
       .option("--direct <url>", "the origin without the CDN, for comparison (default: the local run's origin)")
       .option("--html <file>", "write the report as an HTML page with a map and a chart")
       .option("--save <file>", "save the run as a baseline")
@@ -50,7 +53,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       .option("--fail-if <slowdown...>", "exit with 4 on a significant slowdown above this threshold: p90+10%")
       .option(
         "--concurrency <n>",
-        "concurrent probes; more finish sooner but distort the measurement",
+        "concurrent probes; more finish sooner but distort the measurement (1 with --page)",
         wholeNumber(1, LATENCY_CONCURRENCY),
         4,
       )
@@ -69,6 +72,9 @@ Examples:
   npx meridian latency
   npx meridian latency --places JP,DE,BR --samples 100 --html latency.html
   npx meridian latency --url https://cdn.example --direct https://origin.example --path /a.css --json
+  npx meridian latency --page --path /docs/
+      Time whole page views.
+  npx meridian latency --path /api/products --header "Sec-Fetch-Site: same-origin"
   npx meridian latency --save before.json
       Save a baseline.
   npx meridian latency --compare before.json --fail-if p90+10% cold:p50+20ms
@@ -82,6 +88,11 @@ Rows:
   cold    a URL never requested before, with the query parameter meridian-probe
   warm    a cached URL again, like the later requests of a page view
   first   that URL after a second's pause, like a visit's first request
+  direct  the origin without Meridian
+
+Rows with --page:
+  cold    a region's first visitor, after one visitor in another region (local run only; nothing is purged)
+  warm    a later visitor
   direct  the origin without Meridian
 
 Times are measured on an open connection, so they exclude DNS, TCP and TLS.

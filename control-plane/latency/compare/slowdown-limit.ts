@@ -14,10 +14,13 @@ export interface SlowdownLimit {
 }
 
 /**
- * Reads `[KIND:]pNN+N%` or `[KIND:]pNN+Nms`; undefined if it is neither. Without a kind it applies to cold and warm
- * responses.
+ * Reads `[KIND:]pNN+N%` or `[KIND:]pNN+Nms`; undefined if it is neither. Without a kind it applies to
+ * `usualKinds`.
  */
-export function parseSlowdownLimit(text: string): SlowdownLimit | undefined {
+export function parseSlowdownLimit(
+  text: string,
+  usualKinds: readonly ProbeKind[] = ["cold", "warm"],
+): SlowdownLimit | undefined {
   const match = /^(?:(cold|warm|first|direct):)?p(50|90|99)>?\+(\d{1,4}(?:\.\d{1,3})?)(%|ms)$/.exec(
     text.replaceAll(" ", ""),
   );
@@ -28,7 +31,7 @@ export function parseSlowdownLimit(text: string): SlowdownLimit | undefined {
     text,
     // By default, a limit ignores `direct` probes, which do not measure the CDN, and `first` probes, which are too few
     // for a high percentile.
-    kinds: kind === undefined ? ["cold", "warm"] : [kind as ProbeKind],
+    kinds: kind === undefined ? usualKinds : [kind as ProbeKind],
     percentile: Number(percentile),
     allowed: unit === "%" ? (before) => before * (1 + by / 100) : (before) => before + by,
   };

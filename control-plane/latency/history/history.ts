@@ -8,7 +8,7 @@ import { readShape } from "../../../config/runtime/text/read-shape.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { quantile } from "../compare/quantiles.ts";
 import { PROBE_KINDS, type ProbeKind } from "../plan.ts";
-import type { LatencyReport } from "../report.ts";
+import { type LatencyReport, timesOf } from "../report.ts";
 
 const times = z.object({ p50: z.number(), p90: z.number(), p99: z.number(), errors: z.number() });
 const pastRun = z.object({
@@ -17,6 +17,8 @@ const pastRun = z.object({
   url: z.string(),
   /** Requests a second, if they were sent at a fixed rate. The times then include waiting for a connection. */
   perSecond: z.number().optional(),
+  /** Set if the times are those of whole page views. */
+  page: z.literal(true).optional(),
   /** Whether a local run emulated the places. Releases up to 0.20.0 do not record that. */
   emulated: z.boolean().optional(),
   places: z.array(
@@ -31,19 +33,21 @@ const pastRun = z.object({
 export type PastRun = z.output<typeof pastRun>;
 
 /** A report's line in the history, without the line's end. Series without a successful response are left out. */
-export function historyLine({ v, startedAt, url, perSecond, clients, places }: LatencyReport): string {
+export function historyLine({ v, startedAt, url, perSecond, page, clients, places }: LatencyReport): string {
   const run: PastRun = {
     v,
     startedAt,
     url,
     perSecond,
+    page: page && true,
     emulated: clients === "placed",
     places: places.map(({ name, series }) => ({
       name,
       series: Object.fromEntries(
-        Object.entries(series).flatMap(([kind, { timeToFirstByte: found, errors }]) =>
-          found === undefined ? [] : [[kind, { p50: found.p50, p90: found.p90, p99: found.p99, errors }]],
-        ),
+        Object.entries(series).flatMap(([kind, one]) => {
+          const found = timesOf(one);
+          return found ? [[kind, { p50: found.p50, p90: found.p90, p99: found.p99, errors: one.errors }]] : [];
+        }),
       ),
     })),
   };
@@ -71,6 +75,7 @@ export const isEmulated = ({ emulated, url }: PastRun): boolean =>
 export interface LatencyTrend {
   readonly url: string;
   readonly perSecond?: number;
+  readonly page?: true;
   readonly place: string;
   readonly kind: ProbeKind;
   /** The p50 of each run in milliseconds, oldest first. */
@@ -90,7 +95,7 @@ const EARLIER_RUNS = 19;
 
 /** For each URL, the trend of every series in its latest run, over at most `max` runs. */
 export function trendsOf(runs: readonly PastRun[], max: number): LatencyTrend[] {
-  const groups = Map.groupBy(runs, ({ url, perSecond }) => `${url} ${perSecond}`);
+  const groups = Map.groupBy(runs, ({ url, perSecond, page }) => `${url} ${perSecond} ${page}`);
   return [...groups.values()].flatMap((group) => {
     const last = group.at(-1) as PastRun;
     return last.places.flatMap(({ name, series }) =>
@@ -105,6 +110,7 @@ export function trendsOf(runs: readonly PastRun[], max: number): LatencyTrend[] 
           {
             url: last.url,
             perSecond: last.perSecond,
+            page: last.page,
             place: name,
             kind,
             p50,
