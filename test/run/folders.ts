@@ -29,7 +29,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/": [...scenarios("control-plane"), "platform/scenarios"],
   "control-plane/api/": scenarios("control-plane one-cdn drain local/tokens"),
   "control-plane/api/compat/": scenarios("compat"),
-  "control-plane/api/prefetch/": scenarios("prefetch"),
+  "control-plane/api/prefetch/": scenarios("prefetch local/application-data"),
   "control-plane/api/refill/": ["platform/refill", "sites/deployments"],
   "control-plane/api/rollout/": [...scenarios("rollout region-shards"), "cost/canary", "cost/canary-verdicts"],
   "control-plane/chaos/": scenarios("local/chaos"),
@@ -48,7 +48,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "package/new-trial",
   ],
   "control-plane/doctor/": [
-    ...scenarios("local/doctor local/doctor-site"),
+    ...scenarios("local/application-data local/doctor local/doctor-site"),
     ...platform("doctor doctor-trial late-timers origin-times"),
   ],
   "control-plane/hub/": [
@@ -100,6 +100,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "docs/reference/own-code.md": ["package/examples", "package/libraries", "sites/tomcat"],
   "docs/reference/recipes.md": ["manual/promises", "scenario/guides", ...sites("api deployments graphql images nginx")],
   "docs/guide/": ["manual/promises", "package/tasks"],
+  "docs/guide/purging.md": ["manual/promises", "package/tasks", "sites/deployments"],
   "docs/guide/site-rules.md": ["manual/promises", "package/tasks", "sites/staging"],
   "docs/guide/images.md": ["manual/promises", "package/tasks", "sites/resized-images"],
   "docs/guide/tutorial.md": ["manual/promises", "package/tutorial"],
