@@ -36,7 +36,8 @@ describe.each(["front door", "edge"])("at the %s", (where) => {
   const door = (): string => (where === "edge" ? (cdn.cluster.edges.weur ?? "") : cdn.cluster.frontDoor);
 
   test.each([
-    ["content in a GET", `GET /products/1 HTTP/1.1\r\nHost: a.test\r\nContent-Length: 5\r\n${END}hello`, "200"],
+    ["content in a GET", `GET /products/1 HTTP/1.1\r\nHost: a.test\r\nContent-Length: 5\r\n${END}hello`, "400"],
+    ["an empty object in a GET", `GET /products/1 HTTP/1.1\r\nHost: a.test\r\nContent-Length: 2\r\n${END}{}`, "200"],
     ["an empty length in a GET", `GET /echo HTTP/1.1\r\nHost: a.test\r\nContent-Length: 0\r\n${END}`, "200"],
     [
       "content in a GET that nothing may cache",
@@ -48,7 +49,7 @@ describe.each(["front door", "edge"])("at the %s", (where) => {
     [
       "content of unknown length in a GET",
       `GET /products/4 HTTP/1.1\r\nHost: a.test\r\nTransfer-Encoding: chunked\r\n${END}5\r\nhello\r\n0\r\n\r\n`,
-      "200",
+      "400",
     ],
     [
       "trailers",

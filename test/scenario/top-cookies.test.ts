@@ -56,6 +56,8 @@ const tops = async (): Promise<TopsResponse> => (await cdn.api("/v1/top")).json 
 const verdicts = async () => (await tops()).cookies?.map(({ name, verdict }) => [verdict, name]);
 const advice = async () => adviceLines((await tops()).advice ?? []).join("\n");
 const LONG_WAIT = { timeout: 20_000 };
+/** The fixture's browsers also send analytics cookies, for which `Vary: Cookie` holds too. */
+const TO_CONFIRM = '/* "_fbp", */ /* "_ga", */ /* "_ga_K7Q2M9XW4B", */ /* "basket", */';
 
 test("cookies that miss without a comparison are named, and left for the owner to confirm", async () => {
   await cdn.prime("/varying");
@@ -66,7 +68,7 @@ test("cookies that miss without a comparison are named, and left for the owner t
     ["login", "permutive-session"],
   ]);
   await expect.poll(advice, LONG_WAIT).toContain("the origin sends Vary: Cookie");
-  expect(await advice()).toContain('ignoreCookies: ["old", /* "basket", */],');
+  expect(await advice()).toContain(`ignoreCookies: ["old", ${TO_CONFIRM}],`);
   expect(JSON.stringify(await tops())).not.toContain("secret");
 }, 60_000);
 
@@ -80,7 +82,9 @@ test("a harmless cookie gets its line and a login does not, and no value is show
   await expect.poll(verdicts, LONG_WAIT).toContainEqual(["differs", "who"]);
   await expect
     .poll(advice, LONG_WAIT)
-    .toMatch(/ignoreCookies: \["old", "banner", \/\* "basket", \*\/\],\n.*\n.*The origin sets banner/);
+    .toMatch(
+      new RegExp(`${RegExp.escape(`ignoreCookies: ["old", "banner", ${TO_CONFIRM}],`)}\n.*\n.*The origin sets banner`),
+    );
   expect((await tops()).advice?.[0]?.steps[0]?.lines).toEqual(['bypassCookies: ["who"],']);
   expect(JSON.stringify(await tops())).not.toContain("secret");
 }, 120_000);
