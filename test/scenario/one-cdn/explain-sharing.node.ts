@@ -55,7 +55,6 @@ describe.each([
     ["style.css?content-type=text/css", { cookie: "PHPSESSID=1", "sec-fetch-mode": "no-cors" }, "hit"],
     ["report.pdf?content-type=application/pdf", { cookie: "PHPSESSID=1" }, "compared"],
     ["unknown", { cookie: "h3=1" }, "compared"],
-    ["varying?vary=Cookie", { cookie: "theme=dark" }, "cookie"],
     ["api", { authorization: "Bearer 1" }, "authorization"],
     ["public?cache-control=s-maxage=600", { authorization: "Bearer 1" }, "compared"],
     ["own?cache-control=no-store", {}, "no-store"],
@@ -65,6 +64,14 @@ describe.each([
   ])("after an anonymous visit of /%s, one with %j is predicted as %s", async (name, sent, expected) => {
     await cdn.prime(`/${region}/${name}`, from);
     expect(await predictAndVisit(`/${region}/${name}`, sent)).toEqual([expected, expected]);
+  });
+
+  test.each(["theme=dark", "_ga=1"])("under Vary: Cookie, a visit with %s is predicted as cookie", async (cookie) => {
+    // The page is stored only for a visitor without cookies, and those of `prime` have some.
+    const path = `/${region}/varying-${cookie.length}?vary=Cookie`;
+    await cdn.request(cdn.cluster.frontDoor + path, { headers: { ...navigationHeaders(), "meridian-from": from } });
+    await cdn.filled();
+    expect(await predictAndVisit(path, { cookie })).toEqual(["cookie", "cookie"]);
   });
 });
 
