@@ -116,7 +116,12 @@ test("every block is a file that has a check, a check, an origin's headers, test
   const linesOf = (kind: string) =>
     blocks.flatMap(({ language, text }) => (language === kind ? text.trim().split("\n") : []));
   const isKnown = (block: Block) => block.file !== undefined || isCheck(block) || /^(?:sh|http)$/.test(block.language);
+  // test/manual/faster-recipes.test.ts pastes these two routes into the files of `init`.
+  const recipes = ["files", "public"].map((name) =>
+    expect.objectContaining({ text: expect.stringMatching(`name: "${name}"[^]*sameForAll: true`) }),
+  );
   expect(blocks.filter((block) => !isKnown(block) && !isWorkflow(block))).toEqual([
+    ...recipes,
     srcset,
     loader,
     serverLines,
