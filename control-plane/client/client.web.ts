@@ -132,7 +132,7 @@ export class MeridianClient {
     throw new MeridianError("not-reached", message, { receipt });
   }
 
-  /** Counts what a purge would invalidate, without purging. */
+  /** Counts what a purge would invalidate in memory, without purging. A purge covers the disk too. */
   async dryRun(request: Omit<PurgeRequest, "dryRun" | "idempotencyKey" | "timeoutSeconds" | "wait">): Promise<DryRun> {
     const body = { ...request, dryRun: true };
     return this.#read<DryRun>(await send(this.#options, { path: PATHS.purge, body }), "dryRun");
