@@ -23,11 +23,12 @@ import {
   VISIT_PAUSE_MILLIS,
 } from "./measure.node.ts";
 import { filesOfPage, nameOfFile, type PagePart } from "./page-files.ts";
-import { browserHeaders, filesAtOnce, load, type ViewRequest, viewPage } from "./page-view.node.ts";
+import { filesAtOnce, load, type ViewRequest, viewPage } from "./page-view.node.ts";
 import type { ProbePlace } from "./places.ts";
 import { type Probe, type ProbeKind, planFirstVisitors, planProbes } from "./plan.ts";
 import { Prober } from "./probe.node.ts";
 import type { LatencyReport } from "./report.ts";
+import { browserHeaders } from "./request-headers.ts";
 import { Collector, type ViewResult } from "./summary.ts";
 
 /** Uncounted views from each place. A page is usually stored at its second request, and copied to the edge later. */

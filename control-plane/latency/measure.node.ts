@@ -5,7 +5,6 @@
 
 import { randomBytes } from "node:crypto";
 import { cpus } from "node:os";
-import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
 import { epochMillis, type Millis, millis } from "../../config/runtime/units.ts";
 import { coldPath } from "../../config/runtime/url/cold-path.ts";
 import { processClock } from "./clock.node.ts";
@@ -17,6 +16,7 @@ import type { ProbePlace } from "./places.ts";
 import { type Probe, type ProbeKind, planProbes, planVisits } from "./plan.ts";
 import { Prober } from "./probe.node.ts";
 import type { LatencyReport } from "./report.ts";
+import { MEASURING_HEADERS } from "./request-headers.ts";
 import { Collector } from "./summary.ts";
 
 /** The pause before imitating a visit's first request, so that the edge's default lease expires. */

@@ -3,12 +3,12 @@
 
 import http from "node:http";
 import https from "node:https";
-import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { DELIVERED_HEADER_BYTES } from "../site/long-headers.ts";
 import { quantile } from "./compare/quantiles.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import type { ConnectionPhases } from "./report.ts";
+import { MEASURING_HEADERS } from "./request-headers.ts";
 
 /** How many connections are measured: enough for a median, but few enough for a server that limits them. */
 const NEW_CONNECTIONS = 10;

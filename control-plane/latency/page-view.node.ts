@@ -4,10 +4,7 @@
 //
 // The view's time is the page's plus that of the busiest connection. So it excludes connecting, like every probe's.
 
-import { BROWSER_ACCEPT, BROWSER_LANGUAGE, type Destination } from "../../config/runtime/http/browser-headers.ts";
-import { MEASURING_AGENT } from "../../config/runtime/metrics/measuring-agent.ts";
 import { millis } from "../../config/runtime/units.ts";
-import { DESKTOP_AGENT } from "../site/agents.ts";
 import type { Prober } from "./probe.node.ts";
 import type { ProbeFailure, TimedResponse, ViewResult } from "./summary.ts";
 
@@ -16,19 +13,6 @@ const HTTP1_CONNECTIONS = 6;
 /** How many of a page's files a browser requests from `server` at once. */
 export const filesAtOnce = (server: string, files: number): number =>
   Math.max(1, server.startsWith("https:") ? files : Math.min(files, HTTP1_CONNECTIONS));
-
-/** The headers with which a browser loads a page, or a file of the page `referer`. Caches and routes depend on them. */
-export const browserHeaders = (destination: Destination, referer: string): Record<string, string> => ({
-  // A crawler's requests warm other regions less than a browser's.
-  "user-agent": DESKTOP_AGENT.replace(/\S+$/, MEASURING_AGENT),
-  accept: BROWSER_ACCEPT[destination][0],
-  "accept-encoding": "gzip, deflate, br, zstd",
-  "accept-language": BROWSER_LANGUAGE,
-  "sec-fetch-dest": destination,
-  ...(destination === "document"
-    ? { "sec-fetch-mode": "navigate", "sec-fetch-site": "none" }
-    : { "sec-fetch-mode": destination === "font" ? "cors" : "no-cors", "sec-fetch-site": "same-origin", referer }),
-});
 
 /** A request of a page view. `name` stands for it in reports. */
 export interface ViewRequest {

@@ -1,10 +1,10 @@
 // Checks a CDN before it is measured: whether it responds, and whether it honours the place in `Meridian-From`. If it
 // is unusable, the user gets the reason instead of a table without times.
 
-import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
 import { LATENCY_LIMITS } from "./limits.ts";
 import type { ProbePlace } from "./places.ts";
 import { Prober } from "./probe.node.ts";
+import { MEASURING_HEADERS } from "./request-headers.ts";
 import type { ProbeFailure } from "./summary.ts";
 
 /** The timeout for checking a CDN before it is measured. A person waits for that check. */

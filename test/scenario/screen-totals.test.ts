@@ -4,11 +4,11 @@
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { MEASURING_HEADERS } from "../../config/runtime/metrics/measuring-agent.ts";
 import { coldPath } from "../../config/runtime/url/cold-path.ts";
 import type { StatsResponse } from "../../control-plane/api/observe/stats.ts";
 import type { TopsResponse } from "../../control-plane/api/observe/top.ts";
 import type { TrafficResponse } from "../../control-plane/api/observe/traffic.ts";
+import { MEASURING_HEADERS } from "../../control-plane/latency/request-headers.ts";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
 
 const origin = createServer(({ url }, response) => {

@@ -97,6 +97,7 @@ Rows with --page:
 
 Times are measured on an open connection, so they exclude DNS, TCP and TLS.
 Each place sends up to twelve "first" probes, if edges cache the URL.
+Probes have a browser's headers, and a User-Agent that ends in meridian-latency.
 Probes count as traffic, and "cold" ones may leave cache entries behind.
 The local run emulates each probe's place. A deployment routes by IP address, so without --probes all come from this machine.
 

@@ -3,6 +3,7 @@
 
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { brotliCompressSync, gzipSync, zstdCompressSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { LATENCY_LIMITS } from "../../../control-plane/latency/limits.ts";
@@ -227,3 +228,25 @@ it("a probe cuts off a body beyond its limit, and still measures the head", asyn
   server.closeAllConnections();
   server.close();
 });
+
+it.each([
+  ["identity", Buffer.from, "worker-requests"],
+  ["gzip", gzipSync, "worker-requests"],
+  ["br", brotliCompressSync, "worker-requests"],
+  ["zstd", zstdCompressSync, "worker-requests"],
+  ["gzip", () => "no gzip", undefined],
+])(
+  "a probe reads the plan's limit from Cloudflare's error page in %s, unless it is broken",
+  async (coding, encode, limit) => {
+    const server = createServer((_, response) => {
+      response.writeHead(429, { "content-encoding": coding }).end(encode("error code: 1027"));
+    });
+    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+    const prober = new Prober(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+    const result = await prober.probe("/", {});
+    await prober.close();
+    server.close();
+    expect(result).toMatchObject({ kind: "failed", status: 429 });
+    expect(result.limit).toBe(limit);
+  },
+);

@@ -31,7 +31,8 @@ async function listen(name: string, keyed: "by-host" | "by-path" = "by-host"): P
     const region = /^JP|,1\d\d/.test(String(headers["meridian-from"])) && name !== "deployment" ? "apac" : "enam";
     const key = `${url.endsWith(".css") ? "" : region} ${keyed === "by-host" ? headers.host : ""}${url}`;
     const secret = headers["x-key"] ?? "guest";
-    response.writeHead({ "/gone.png": 404, "/moved": 302 }[url] ?? 200, {
+    const byLanguage = headers["accept-language"]?.startsWith("en") ? 302 : 200;
+    response.writeHead({ "/gone.png": 404, "/moved": 302, "/by-language": byLanguage }[url] ?? 200, {
       "content-type": url.includes(".") ? "text/plain" : "text/html",
       "meridian-region": region,
       "cache-status": `meridian-shard; ${cached.has(key) ? "hit" : "fwd=uri-miss"}`,
@@ -52,6 +53,34 @@ async function startLocalRun(keyed?: "by-path"): Promise<void> {
 }
 
 const latency = (...args: string[]) => runCommand(register, ["latency", "--samples", "1", ...args], { folder });
+
+it("opens a page with the same browser's headers in every kind of probe, with and without --page", async () => {
+  await startLocalRun();
+  expect((await latency("--places", "JP")).exit).toBe(0);
+  expect((await latency("--places", "JP", "--page")).exit).toBe(0);
+  const pages = requests.filter(({ url }) => /^\/($|\?)/.test(url));
+  expect(new Set(pages.map(({ server, url }) => `${server} ${url.slice(0, 2)}`))).toEqual(
+    new Set(["cdn /", "cdn /?", "origin /"]),
+  );
+  for (const { headers } of pages)
+    expect(headers).toMatchObject({
+      "user-agent": expect.stringMatching(/^Mozilla\/5\.0 \(.* Chrome\/.* meridian-latency$/),
+      accept: expect.stringMatching(/^text\/html,application\/xhtml\+xml,/),
+      "accept-encoding": "gzip, deflate, br, zstd",
+      "accept-language": "en-US,en;q=0.9",
+      "sec-fetch-dest": "document",
+      "sec-fetch-mode": "navigate",
+      "sec-fetch-site": "none",
+    });
+}, 30_000);
+
+it("gives no verdict on a page that redirects browsers, and names the target", async () => {
+  const url = await listen("deployment");
+  const run = await latency("--url", url, "--path", "/by-language");
+  expect(run).toMatchObject({ exit: 8, out: "", err: expect.stringContaining("/login") });
+  const inGerman = await latency("--url", url, "--path", "/by-language", "--header", "Accept-Language: de");
+  expect(inGerman.exit).toBe(0);
+}, 30_000);
 
 describe("--page", { timeout: 30_000 }, () => {
   it("shows a region's first visitor, a later one and the origin, and loads files as a browser does", async () => {
