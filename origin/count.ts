@@ -6,7 +6,7 @@ import { type ReadableHeaders, signOfCache } from "../config/runtime/http/sign-o
 import type { Counters } from "../config/runtime/metrics/counters.ts";
 import { BREAKER_STATES, type LABEL_VALUES } from "../config/runtime/metrics/metric-catalogue.ts";
 import type { Millis } from "../config/runtime/units.ts";
-import type { OriginError } from "./failure.ts";
+import type { OriginError, OriginFailure } from "./failure.ts";
 import type { OriginState } from "./origin.ts";
 import type { BreakerTransition, OriginMetric, OriginRequest } from "./ports.ts";
 
@@ -34,7 +34,7 @@ const LABELS: Readonly<Record<OriginError, FailureLabel | undefined>> = {
   "hook-timeout": "rejected",
   // Not a failure: the edge takes the request over, and counts its outcome.
   "no-free-connection": undefined,
-  // The client disconnected, so the origin is not at fault.
+  // The client disconnected. That alone says nothing about the origin, but see `ABANDONED_MILLIS`.
   cancelled: undefined,
   // The client's upload failed, so the origin is not at fault.
   "upload-too-slow": undefined,
@@ -58,9 +58,21 @@ export function countReply(
   if (signOfCache(headers) !== undefined) counters.count("meridian_origin_answers_from_a_cache_total", { origin });
 }
 
-/** Counts a request that got no response. */
-export function countFailure(counters: Counters, origin: string, error: OriginError): void {
-  const failure = LABELS[error];
+/**
+ * A cancelled page counts as abandoned if the origin has had its request for this long. Visitors leave long before the
+ * timeout, so a hanging origin may cause no other failure.
+ */
+const ABANDONED_MILLIS = 10_000;
+
+/** Counts a request that got no response. `opensPage`: whether a visitor has waited for it as a page. */
+export function countFailure(
+  counters: Counters,
+  origin: string,
+  { error, cancelledAfter }: Pick<OriginFailure, "error" | "cancelledAfter">,
+  { opensPage }: { readonly opensPage: boolean },
+): void {
+  const isAbandoned = opensPage && (cancelledAfter ?? 0) >= ABANDONED_MILLIS;
+  const failure = isAbandoned ? "abandoned" : LABELS[error];
   if (failure !== undefined) counters.count("meridian_origin_failures_total", { origin, failure });
 }
 

@@ -8,14 +8,24 @@ import { DASHBOARD_LIMITS } from "./limits.ts";
 import { instantOf, type RegionReport, reportOf, type Sample } from "./model.ts";
 
 /** Cumulative counters, which restart at zero with their process. */
-const COUNTERS = ["requests", "originRequests", "originFailures", "originCacheHits", "originFailovers"] as const;
+const COUNTERS = [
+  "requests",
+  "originRequests",
+  "originFailures",
+  "originUnsent",
+  "originCacheHits",
+  "originFailovers",
+] as const;
 export type RateTotals = Pick<RegionReport, (typeof COUNTERS)[number]>;
+type Counted = Readonly<Record<keyof RateTotals, number>>;
 
 /** Traffic over an interval. */
 export interface Rates {
   readonly requestsPerSecond: number;
   readonly originPerSecond: number;
   readonly originFailuresPerSecond: number;
+  /** The part of the failures that Meridian refused to send. */
+  readonly originUnsentPerSecond: number;
   /** Responses that came from another cache in front of an origin. */
   readonly originCacheHitsPerSecond: number;
   readonly originFailoversPerSecond: number;
@@ -24,17 +34,18 @@ export interface Rates {
 /** The `GET /v1/stats` responses from which current rates are computed, oldest first. */
 export type Recent = readonly Sample[];
 
-const totalsOf = (count: (counter: keyof RateTotals) => number): RateTotals =>
-  Object.fromEntries(COUNTERS.map((counter) => [counter, count(counter)])) as RateTotals;
+const totalsOf = (count: (counter: keyof RateTotals) => number): Counted =>
+  Object.fromEntries(COUNTERS.map((counter) => [counter, count(counter)])) as Counted;
 
 const NO_TOTALS = totalsOf(() => 0);
 
 /**
  * The difference between two reports of one region; if any counter fell, the region restarted and all of `next` is new.
  */
-export function increments(previous: RateTotals, next: RateTotals): RateTotals {
-  const restarted = COUNTERS.some((counter) => next[counter] < previous[counter]);
-  return totalsOf((counter) => next[counter] - (restarted ? 0 : previous[counter]));
+export function increments(previous: RateTotals, next: RateTotals): Counted {
+  const growthOf = (counter: keyof RateTotals): number => (next[counter] ?? 0) - (previous[counter] ?? 0);
+  const restarted = COUNTERS.some((counter) => growthOf(counter) < 0);
+  return totalsOf(restarted ? (counter) => next[counter] ?? 0 : growthOf);
 }
 
 /**
@@ -81,12 +92,13 @@ export function regionRates(recent: Recent): Readonly<Partial<Record<RegionId, R
   return rates;
 }
 
-const add = (a: RateTotals, b: RateTotals): RateTotals => totalsOf((counter) => a[counter] + b[counter]);
+const add = (a: Counted, b: Counted): Counted => totalsOf((counter) => a[counter] + b[counter]);
 
-const perSecond = (counted: RateTotals, elapsedSeconds: number): Rates => ({
+const perSecond = (counted: Counted, elapsedSeconds: number): Rates => ({
   requestsPerSecond: counted.requests / elapsedSeconds,
   originPerSecond: counted.originRequests / elapsedSeconds,
   originFailuresPerSecond: counted.originFailures / elapsedSeconds,
+  originUnsentPerSecond: counted.originUnsent / elapsedSeconds,
   originCacheHitsPerSecond: counted.originCacheHits / elapsedSeconds,
   originFailoversPerSecond: counted.originFailovers / elapsedSeconds,
 });

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { findPrometheus } from "../../control-plane/monitoring/programs.node.ts";
-import { page, WholeSite } from "./whole-site.node.ts";
+import { hang, page, WholeSite } from "./whole-site.node.ts";
 
 const promtool = findPrometheus("promtool");
 const RULES = fileURLToPath(new URL("../../control-plane/monitoring/alerts.yaml", import.meta.url));
@@ -17,25 +17,33 @@ const ORIGIN = { url: "https://origin.test", place: "enam" };
 
 interface Outage {
   readonly origins?: object;
+  /** The origin accepts requests and never responds, and visitors leave after 20 seconds. */
+  readonly hangs?: true;
   readonly isDownIn: (minute: number) => boolean;
   readonly requestsIn: (minute: number) => number;
 }
 
 /** Plays an outage. Returns the visitors' statuses, and each series with its value at the end of each minute. */
-async function play({ origins = { site: ORIGIN }, isDownIn, requestsIn }: Outage) {
+async function play({ origins = { site: ORIGIN }, hangs, isDownIn, requestsIn }: Outage) {
   let isDown = false;
   const site = await WholeSite.start({
     world: "new",
     config: { origins, routes: [{ name: "all", origin: "site", mode: "bypass" }] },
-    respond: ({ url }) =>
-      isDown && url.startsWith(ORIGIN.url) ? page("error code: 521", { server: "cloudflare" }, 521) : page(),
+    respond: (request) => {
+      if (!isDown || !request.url.startsWith(ORIGIN.url)) return page();
+      return hangs ? hang(request) : page("error code: 521", { server: "cloudflare" }, 521);
+    },
   });
   const statuses = new Set<number>();
   const scraped = new Map([['up{job="meridian"}', Array(MINUTES).fill("1")]]);
   for (let minute = 0; minute < MINUTES; minute++) {
     const endsAt = site.time.now + 60_000;
     isDown = isDownIn(minute);
-    const visits = await site.steadily(requestsIn(minute), 3_000, () => site.visit("/cart"));
+    const visits = await site.steadily(requestsIn(minute), 3_000, () => {
+      const leaving = new AbortController();
+      if (hangs) site.time.at(20_000, () => leaving.abort());
+      return site.visit("/cart", { signal: leaving.signal });
+    });
     for (const { status } of visits) statuses.add(status);
     await site.pass(endsAt - site.time.now);
     for (const [, series, value] of (await site.text("/metrics")).matchAll(/^(meridian_.*) (\S+)$/gm))
@@ -70,6 +78,12 @@ describe.skipIf(promtool === undefined)("with promtool (npm run observe -- --ins
     const openings = [...scraped].filter(([series]) => series.includes('to="open"')).map(([, values]) => values.at(-1));
     expect(new Set(openings)).toEqual(new Set(["0"]));
     expectPages(scraped, (minute) => (minute === 6 || minute === 7 ? ["MeridianOriginBreakerOpen"] : []));
+  });
+
+  test("a hanging origin pages somebody, although every visitor leaves before the timeout", async () => {
+    const { scraped } = await play({ hangs: true, isDownIn: (minute) => minute >= 1, requestsIn: () => 8 });
+    expect(scraped.get(HEALTH)?.indexOf("2")).toBe(2);
+    expectPages(scraped, (minute) => (minute >= 7 ? ["MeridianOriginBreakerOpen"] : []));
   });
 
   test("a restart pages nobody, although an idle site's origin still counts as down", async () => {

@@ -62,8 +62,10 @@ export interface Visitor {
   /** A lasting isolate of that data centre, whatever the world is. */
   readonly isolate?: string;
   readonly method?: string;
-  readonly body?: string;
+  readonly body?: string | ReadableStream<Uint8Array>;
   readonly headers?: BrowserHeaders;
+  /** Fires when the visitor leaves. */
+  readonly signal?: AbortSignal;
 }
 
 export interface Visited {
@@ -129,16 +131,17 @@ export class WholeSite {
 
   /** A new visitor's request. It ends only while time passes. */
   async visit(path: string, visitor: Visitor = {}): Promise<Visited> {
-    refuseUnknownOptions(visitor, ["from", "isolate", "method", "body", "headers"]);
-    const { from = "IAD", isolate, method = "GET", body } = visitor;
+    refuseUnknownOptions(visitor, ["from", "isolate", "method", "body", "headers", "signal"]);
+    const { from = "IAD", isolate, method = "GET", body, signal } = visitor;
     const { script, env } = this.#isolateIn(from, isolate);
     const headers = {
       ...navigationHeaders(this.#requests),
       "cf-connecting-ip": `198.51.100.${this.#requests % 250}`,
-      ...(body !== undefined && { "content-length": `${body.length}` }),
+      ...(typeof body === "string" && { "content-length": `${body.length}` }),
       ...visitor.headers,
     };
-    const request = new Request(new URL(path, SITE_URL), { method, headers, body });
+    const request = new Request(new URL(path, SITE_URL), { method, headers, body, duplex: "half" });
+    if (signal !== undefined) Object.defineProperty(request, "signal", { value: signal });
     Object.defineProperty(request, "cf", { value: { colo: from } });
     const sentAt = this.time.now;
     const response = await script.serve(request, env, ignore, ignore);

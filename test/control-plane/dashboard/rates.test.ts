@@ -48,9 +48,17 @@ describe("rates", () => {
       requestsPerSecond: 50,
       originPerSecond: 5,
       originFailuresPerSecond: 0,
+      originUnsentPerSecond: 0,
       originCacheHitsPerSecond: 0,
       originFailoversPerSecond: 0,
     });
+  });
+
+  it("count unsent requests from the first report that has any", () => {
+    const refusing = { ...countersOf(300, 30), originFailures: 12, originUnsent: 8 };
+    const calm = { ...countersOf(100, 10), originUnsent: undefined };
+    const recent = recentOf(sampleOf(0, { weur: calm }), sampleOf(4000, { weur: refusing }));
+    expect(regionRates(recent).weur).toMatchObject({ originFailuresPerSecond: 3, originUnsentPerSecond: 2 });
   });
 
   it("lose nothing and repeat nothing when a region restarts in the middle", () => {

@@ -28,6 +28,7 @@ export const countersOf = (requests: number, originRequests = 0): RateTotals => 
   requests,
   originRequests,
   originFailures: 0,
+  originUnsent: 0,
   originCacheHits: 0,
   originFailovers: 0,
 });

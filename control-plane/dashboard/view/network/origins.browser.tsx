@@ -22,7 +22,7 @@ export function originsPanel(state: PageState): JSX.Element {
   const rows = [...Map.groupBy(verdicts, ({ origin, health }) => `${origin} ${health}`).values()].flatMap((same) =>
     same.slice(0, 1).map((first) => ({ ...first, regions: same.map(({ region }) => region) })),
   );
-  const { originRequests, originErrors } = trafficIn(state)?.total ?? {};
+  const { originRequests, originErrors, originUnsent } = trafficIn(state)?.total ?? {};
   const list = table<OriginRow>({
     label: "Origin health",
     rows: state.sample && rows.sort((a, b) => a.origin.localeCompare(b.origin)),
@@ -36,5 +36,6 @@ export function originsPanel(state: PageState): JSX.Element {
     ],
   });
   const note = `${formatCount(originErrors)} of the period's ${formatCount(originRequests)} requests got a 5xx or no response.`;
-  return panel("origins", "Origins", list, note);
+  const unsent = originUnsent ? ` Meridian refused ${formatCount(originUnsent)} more without sending them.` : "";
+  return panel("origins", "Origins", list, note + unsent);
 }

@@ -14,7 +14,13 @@ export interface ChartLine {
   /** The CSS class that colours the line and its legend entry. */
   readonly tone: "main" | "faint" | "refused" | "failed";
   readonly valueIn: (span: SpanFigures) => number | null;
+  /** The count is no part of the first line's. It is drawn as a line, because its bars could hide the others. */
+  readonly isApart?: true;
 }
+
+/** The lines to name for a span. A count that stands apart is rare, so it is left out where it has no value. */
+export const namedLines = (lines: readonly ChartLine[], span: SpanFigures | undefined): readonly ChartLine[] =>
+  lines.filter(({ isApart, valueIn }) => !isApart || (span !== undefined && valueIn(span) !== null));
 
 interface ChartProps {
   readonly traffic: SiteTraffic;
@@ -77,8 +83,8 @@ function options(now: () => ChartProps, element: HTMLElement): Omit<uPlot.Option
     ticks: { show: false },
   };
   const half = () => now().traffic.spanSeconds / 2;
-  const drawn = (stroke: string): uPlot.Series =>
-    isCount
+  const drawn = (stroke: string, { isApart }: ChartLine): uPlot.Series =>
+    isCount && !isApart
       ? { fill: stroke, width: 0, points: { show: false }, paths: uPlot.paths.bars?.({ size: [0.75] }) }
       : { stroke, width: 1.5, points: { show: true, size: 3, fill: stroke } };
   return {
@@ -102,7 +108,7 @@ function options(now: () => ChartProps, element: HTMLElement): Omit<uPlot.Option
       // Drop trailing zeros from axis labels: `50.0 %` becomes `50 %`.
       { ...axis, size: 50, space: 28, values: (_plot, all) => all.map((one) => format(one).replace(/\.0+(?!\d)/, "")) },
     ],
-    series: [{}, ...lines.map(({ tone }) => drawn(colourOf(tone, element)))],
+    series: [{}, ...lines.map((line) => drawn(colourOf(line.tone, element), line))],
     hooks: { draw: [(plot) => mark(plot, now().traffic.purges, color), (plot) => mark(plot, versions(), main)] },
     plugins: [readout(now)],
   };
@@ -137,7 +143,9 @@ function readout(now: () => ChartProps): uPlot.Plugin {
   const setCursor = ({ cursor }: uPlot): void => {
     const { traffic, lines, format } = now();
     const span = traffic.series[cursor.idx ?? -1];
-    const values = lines.map(({ name, valueIn }) => `${name} ${format((span && valueIn(span)) ?? undefined)}`);
+    const values = namedLines(lines, span).map(
+      ({ name, valueIn }) => `${name} ${format((span && valueIn(span)) ?? undefined)}`,
+    );
     box.textContent = span ? [formatMinute(instantOf(span.at)), ...values].join("   ") : "";
   };
   return { hooks: { init: (plot) => plot.over.append(box), setCursor } };

@@ -60,6 +60,20 @@ test("regions are added up, pages and files stay apart, and an origin's 5xx are 
   expect(response.missing).toEqual(["apac"]);
 });
 
+test("an origin's requests and errors include abandoned pages, and unsent requests stand apart", async () => {
+  const world = await Deployment.start();
+  const counters = {
+    "meridian_origin_requests_total|site|2xx": 1,
+    "meridian_origin_failures_total|site|timeout": 2,
+    "meridian_origin_failures_total|site|abandoned": 4,
+    "meridian_origin_failures_total|site|rejected": 8,
+  };
+  world.measure("weur", { counters });
+  const { total, series } = await traffic(world);
+  for (const figures of [total, series.at(-1)])
+    expect(figures).toMatchObject({ originRequests: 7, originErrors: 6, originUnsent: 8 });
+});
+
 test("the series has minutes at first, and quarters once the traffic is older than an hour", async () => {
   const world = await Deployment.start();
   world.measure("weur", { counters: { "meridian_requests_total|edge|hit|2xx|all": 6 } });
