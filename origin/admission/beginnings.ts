@@ -40,7 +40,10 @@ export class Beginnings<Body> {
     const slot = await this.#slots.take(signal, 0, shares);
     if (slot.kind === "cancelled") return { kind: "failed", error: "cancelled" };
     if (slot.kind !== "admitted") return { kind: "failed", error: "uploads-full" };
-    const gathering = this.#ports.gather(body);
+    // The given headers may be readable only once.
+    const headers = [...request.headers];
+    const [, contentLength] = headers.find(([name]) => name.toLowerCase() === "content-length") ?? [];
+    const gathering = this.#ports.gather(body, contentLength);
     const given = Promise.withResolvers<OriginError>();
     const onAbort = () => given.resolve("cancelled");
     signal?.addEventListener("abort", onAbort);
@@ -52,7 +55,7 @@ export class Beginnings<Body> {
     slot.leave();
     cancelTimer();
     signal?.removeEventListener("abort", onAbort);
-    if (typeof result !== "string") return { kind: "begun", request: { ...request, body: result.whole } };
+    if (typeof result !== "string") return { kind: "begun", request: { ...request, headers, body: result.whole } };
     gathering.cancel();
     return { kind: "failed", error: result };
   }

@@ -96,3 +96,9 @@ test("an upload whose source fails while it is gathered has no body", async () =
   const source = new ReadableStream<Uint8Array>({ pull: (controller) => controller.error(new Error("gone")) });
   expect(await gatherUpload(source).body).toBeUndefined();
 });
+
+test("an upload that ends before its announced length has no body", async () => {
+  const gathered = (contentLength) => gatherUpload(new Response("abc").body, contentLength).body;
+  expect(await gathered("4")).toBeUndefined();
+  expect(await new Response(await gathered("3")).text()).toBe("abc");
+});

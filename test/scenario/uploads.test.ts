@@ -183,6 +183,15 @@ test.for(FRAMINGS)("a hook that cancels an upload %s gets its response", async (
   }
 });
 
+// A client that leaves causes the same at a shard, but only about once in a thousand times.
+test("a shard sends nothing of a small upload that ends before its announced length", async () => {
+  const way: Way = { cdn: "own", path: "/weur/file?front=shortens" };
+  const cell: Cell = { name: way.path, way, framing: "with a length", size: SIZES.small, isHeld: true };
+  const { client, endings } = await begin("through Meridian", cell);
+  expect(await client.response).toBe("408 origin-upload-broken");
+  expect(await endings("in part")).toEqual([]);
+});
+
 describe("a backup gets a small upload with a length", () => {
   const way: Way = { cdn: "plain", path: "/down/file?" };
   const cell: Cell = { name: "at a backup", way, framing: "with a length", size: SIZES.small, isHeld: false };

@@ -9,6 +9,11 @@ const transformed = (request) =>
     body: request.body.pipeThrough(new TransformStream({ transform: (x, to) => to.enqueue(x) })),
   });
 
+/** A request whose body ends properly after a few bytes, whatever length its headers announce. */
+const shortened = (request) => new Request(request, { body: ReadableStream.from([new Uint8Array(10)]) });
+
+const FRONTS = { passes: (request) => request, transforms: transformed, shortens: shortened };
+
 const HOOKS = {
   passes: (request, next) => next(request),
   transforms: (request, next) => next(transformed(request)),
@@ -36,7 +41,7 @@ const fetchOrigin: FetchOrigin = (request, next) => HOOKS[choice(request, "hook"
 export default {
   fetch(request, env, ctx) {
     if (choice(request, "front") === "fetches") return fetch(request);
-    return meridian.fetch(choice(request, "front") === "transforms" ? transformed(request) : request, env, ctx);
+    return meridian.fetch(FRONTS[choice(request, "front") ?? "passes"](request), env, ctx);
   },
   fetchOrigin,
 };
