@@ -83,6 +83,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...scenarios("control-plane top-cookies idle evictions"),
     "cost/current",
     "cost/counts",
+    "cost/figures",
     "cost/tail",
   ],
   "control-plane/monitoring/": ["scenario/alerts", "cost/origin-alerts"],
@@ -135,6 +136,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/observe/": [
     ...scenarios("traces top-cookies screen-totals"),
     "cost/current",
+    "cost/figures",
     "cost/tail-at-edges",
     "cost/telemetry",
   ],
