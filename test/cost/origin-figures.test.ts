@@ -15,15 +15,15 @@ interface Visits {
   readonly count: number;
   readonly apart: number;
   /** Milliseconds after which each visitor leaves. */
-  readonly patience: number;
+  readonly timeout: number;
   readonly visitor?: Visitor;
 }
 
 /** Sends visitors to different URLs, and lets a minute pass after the last one has left. */
-async function leave(site: WholeSite, { count, apart, patience, visitor }: Visits): Promise<void> {
+async function leave(site: WholeSite, { count, apart, timeout, visitor }: Visits): Promise<void> {
   await site.steadily(count, apart, (index) => {
     const leaving = new AbortController();
-    site.time.at(patience, () => leaving.abort());
+    site.time.at(timeout, () => leaving.abort());
     return site.visit(`/page/${index}`, { ...visitor, signal: leaving.signal });
   });
   await site.pass(60_000);
@@ -42,21 +42,23 @@ describe.each(["one", "new"] as const)("in the world of %s isolates", (world) =>
     ["cacheable", { regions }],
   ] as const)("an origin is down once visitors have given up on twelve %s pages", async ([, config]) => {
     const site = await WholeSite.start({ world, config, respond: hanging });
-    await leave(site, { count: 12, apart: 8_000, patience: 30_000 });
+    await leave(site, { count: 12, apart: 8_000, timeout: 30_000 });
     expect(await shown(site)).toMatchObject({ health: "down", abandoned: 12, originErrors: 12, errors: 0 });
   });
 
-  test("a quiet site's slow background fetch is counted without a further request", async () => {
+  test("a quiet site's slow background fetches are all counted, without a further request", async () => {
+    let received = 0;
     const respond = async (_: Request, site: WholeSite) => {
+      received += 1;
       await site.wait(7_000);
       return page("a page", { "cache-control": "max-age=60, stale-while-revalidate=86400" });
     };
     const site = await WholeSite.start({ world, config: { regions }, respond });
     await site.pass(600_000);
-    const before = await shown(site);
-    expect((await site.get("/start")).took).toBeLessThan(1_000);
+    const visits = await site.steadily(5, 600_000, () => site.visit("/start"));
     await site.pass(60_000);
-    expect([site.fetched.length, (await shown(site)).originRequests - before.originRequests]).toEqual([1, 1]);
+    expect(visits.filter(({ took }) => took > 1_000)).toEqual([]);
+    expect([site.fetched.length, (await shown(site)).originRequests]).toEqual([5, received]);
   });
 });
 
@@ -76,7 +78,7 @@ describe.each([
     ["a script's long polls", { headers: SCRIPT }],
   ])("%s", async ([, visitor]) => {
     const site = await WholeSite.start({ world: "new", config, respond: hanging });
-    await leave(site, { count: 16, apart: 8_000, patience: 15_000, visitor });
+    await leave(site, { count: 16, apart: 8_000, timeout: 15_000, visitor });
     expect(site.fetched).toHaveLength(16);
     expect(await shown(site)).toMatchObject({ health: "up", originErrors: 0 });
   });
@@ -100,7 +102,7 @@ describe.each([
 
   test("a slow report that one visitor tries four times", async () => {
     const site = await WholeSite.start({ world: "new", config, respond: hanging });
-    await leave(site, { count: 4, apart: 16_000, patience: 15_000 });
+    await leave(site, { count: 4, apart: 16_000, timeout: 15_000 });
     expect(await shown(site)).toMatchObject({ health: "up", abandoned: 4 });
   });
 });
@@ -108,9 +110,9 @@ describe.each([
 test.for([
   [9_900, undefined],
   [10_100, 1],
-])("an uncached page whose visitor leaves after %d ms counts as abandoned: %s", async ([patience, abandoned]) => {
+])("an uncached page whose visitor leaves after %d ms counts as abandoned: %s", async ([timeout, abandoned]) => {
   const site = await WholeSite.start({ world: "one", config: UNCACHED, respond: hanging });
-  await leave(site, { count: 1, apart: 0, patience });
+  await leave(site, { count: 1, apart: 0, timeout });
   expect((await shown(site)).abandoned).toBe(abandoned);
 });
 
@@ -125,7 +127,7 @@ const smallSite = (limits: object = {}): Promise<WholeSite> =>
 test("visitors who leave Meridian's queue are neither requests nor errors of the origin", async () => {
   const site = await smallSite();
   const before = await shown(site);
-  await leave(site, { count: 90, apart: 300, patience: 12_000 });
+  await leave(site, { count: 90, apart: 300, timeout: 12_000 });
   expect(site.fetched.length).toBeLessThan(60);
   const originRequests = before.originRequests + site.fetched.length;
   expect(await shown(site)).toMatchObject({ health: "up", originRequests, originErrors: 0 });
