@@ -15,15 +15,15 @@ interface Visits {
   readonly count: number;
   readonly apart: number;
   /** Milliseconds after which each visitor leaves. */
-  readonly timeout: number;
+  readonly leavesAfter: number;
   readonly visitor?: Visitor;
 }
 
 /** Sends visitors to different URLs, and lets a minute pass after the last one has left. */
-async function leave(site: WholeSite, { count, apart, timeout, visitor }: Visits): Promise<void> {
+async function leave(site: WholeSite, { count, apart, leavesAfter, visitor }: Visits): Promise<void> {
   await site.steadily(count, apart, (index) => {
     const leaving = new AbortController();
-    site.time.at(timeout, () => leaving.abort());
+    site.time.at(leavesAfter, () => leaving.abort());
     return site.visit(`/page/${index}`, { ...visitor, signal: leaving.signal });
   });
   await site.pass(60_000);
@@ -42,7 +42,7 @@ describe.each(["one", "new"] as const)("in the world of %s isolates", (world) =>
     ["cacheable", { regions }],
   ] as const)("an origin is down once visitors have given up on twelve %s pages", async ([, config]) => {
     const site = await WholeSite.start({ world, config, respond: hanging });
-    await leave(site, { count: 12, apart: 8_000, timeout: 30_000 });
+    await leave(site, { count: 12, apart: 8_000, leavesAfter: 30_000 });
     expect(await shown(site)).toMatchObject({ health: "down", abandoned: 12, originErrors: 12, errors: 0 });
   });
 
@@ -78,7 +78,7 @@ describe.each([
     ["a script's long polls", { headers: SCRIPT }],
   ])("%s", async ([, visitor]) => {
     const site = await WholeSite.start({ world: "new", config, respond: hanging });
-    await leave(site, { count: 16, apart: 8_000, timeout: 15_000, visitor });
+    await leave(site, { count: 16, apart: 8_000, leavesAfter: 15_000, visitor });
     expect(site.fetched).toHaveLength(16);
     expect(await shown(site)).toMatchObject({ health: "up", originErrors: 0 });
   });
@@ -102,7 +102,7 @@ describe.each([
 
   test("a slow report that one visitor tries four times", async () => {
     const site = await WholeSite.start({ world: "new", config, respond: hanging });
-    await leave(site, { count: 4, apart: 16_000, timeout: 15_000 });
+    await leave(site, { count: 4, apart: 16_000, leavesAfter: 15_000 });
     expect(await shown(site)).toMatchObject({ health: "up", abandoned: 4 });
   });
 });
@@ -110,9 +110,9 @@ describe.each([
 test.for([
   [9_900, undefined],
   [10_100, 1],
-])("an uncached page whose visitor leaves after %d ms counts as abandoned: %s", async ([timeout, abandoned]) => {
+])("an uncached page whose visitor leaves after %d ms counts as abandoned: %s", async ([leavesAfter, abandoned]) => {
   const site = await WholeSite.start({ world: "one", config: UNCACHED, respond: hanging });
-  await leave(site, { count: 1, apart: 0, timeout });
+  await leave(site, { count: 1, apart: 0, leavesAfter });
   expect((await shown(site)).abandoned).toBe(abandoned);
 });
 
@@ -127,7 +127,7 @@ const smallSite = (limits: object = {}): Promise<WholeSite> =>
 test("visitors who leave Meridian's queue are neither requests nor errors of the origin", async () => {
   const site = await smallSite();
   const before = await shown(site);
-  await leave(site, { count: 90, apart: 300, timeout: 12_000 });
+  await leave(site, { count: 90, apart: 300, leavesAfter: 12_000 });
   expect(site.fetched.length).toBeLessThan(60);
   const originRequests = before.originRequests + site.fetched.length;
   expect(await shown(site)).toMatchObject({ health: "up", originRequests, originErrors: 0 });
