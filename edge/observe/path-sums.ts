@@ -48,7 +48,7 @@ export class PathSums {
     sum.millis += record.took;
     sum.latest = latest;
     if (cause !== undefined) sum.causes[cause] = (sum.causes[cause] ?? 0) + 1;
-    if (isExcluded(answered)) sum.excluded = (sum.excluded ?? 0) + 1;
+    if (isExcluded(record.response)) sum.excluded = (sum.excluded ?? 0) + 1;
     if (sum.isShared === undefined && sharingOf(record).isShared) sum.isShared = true;
     if (status >= 400 && status < 500) sum.clientErrors = { count: (sum.clientErrors?.count ?? 0) + 1, at, status };
     // A waiting room responds with 503, which is no failure.

@@ -15,9 +15,18 @@ export interface HitCounts {
 /** The number of blocked and redirected requests, which the hit ratio excludes. */
 export const excludedIn = ({ blocked = 0, redirected = 0 }: EndingCounts = {}): number => blocked + redirected;
 
-/** Whether the hit ratio excludes a response. `answered` is undefined for an error, which counts as a miss. */
-export const isExcluded = (answered: { readonly by: string; readonly outcome: string } | undefined): boolean =>
-  answered !== undefined && excludedIn({ [endingOf(answered.by, answered.outcome)]: 1 }) > 0;
+interface CountedResponse {
+  readonly status: number;
+  /** Undefined for an error, which counts as a miss. */
+  readonly answered: { readonly by: string; readonly outcome: string } | undefined;
+}
+
+/** Whether the hit ratio excludes a response. */
+export function isExcluded({ status, answered }: CountedResponse): boolean {
+  if (answered?.by !== "none") return false;
+  const ending = endingOf({ tier: answered.by, outcome: answered.outcome, status: `${Math.floor(status / 100)}xx` });
+  return excludedIn({ [ending]: 1 }) > 0;
+}
 
 /** Wraps the number of requests that the hit ratio excludes, for spreading into an object. Zero gives `{}`. */
 export const excludedMember = (excluded = 0): { readonly excluded?: number } => (excluded > 0 ? { excluded } : {});

@@ -95,6 +95,21 @@ test.each([
   expect(Object.entries(endingsOf(requests, endings)).filter(([, count]) => count !== 0)).toEqual([[ending, 3]]);
 });
 
+test.each([
+  ["none|miss|5xx", "failed"],
+  ["none|collapsed|5xx", "failed"],
+  ["none|bypass|5xx", "failed"],
+  ["none|bypass|4xx", "failed"],
+])("a shield's own response that 0.26 has counted as %s is %s, and no hit", (labels, ending) => {
+  const { hits, endings } = counted({ [`meridian_requests_total|${labels}|all`]: 3 });
+  expect([hits, endings]).toEqual([0, { [ending]: 3 }]);
+});
+
+test("requests of an unknown tier have the ending unknown", () => {
+  const { requests, endings } = counted({ "meridian_requests_total|other|miss|2xx|all": 3 });
+  expect(endingsOf(requests, endings)).toMatchObject({ unknown: 3, redirected: 0, failed: 0 });
+});
+
 test("requests that waited at the shield are coalesced, and add up even if that is reported first", () => {
   const waited = counted({ meridian_shield_coalesced_misses_total: 4 });
   expect(waited.coalescedFollowers).toBe(0);

@@ -39,3 +39,16 @@ test("an origin's error that a shield shares with all waiting requests is also s
   expect(response).toMatchObject({ status: 503, meta: { v: 1 } });
   expect(response).not.toMatchObject({ meta: { personal: true } });
 });
+
+test.for([
+  [502, "error"],
+  [503, "error"],
+  [504, "error"],
+  [508, "refused"],
+] as const)("a shield's own %i keeps the outcome %s for all waiting requests", async ([status, outcome]) => {
+  const world = new ShardWorld();
+  const answered = { outcome, by: "none" } as const;
+  const waiting = [world.raw("/page", {}, {}), world.raw("/page", {}, {})];
+  (await world.only()).respond(status, {}, "{}", { meta: { ...FAILED, answered } });
+  for (const response of await Promise.all(waiting)) expect(response).toMatchObject({ status, meta: { answered } });
+});
