@@ -67,6 +67,11 @@ describe("the time line", () => {
     ]);
   });
 
+  it("shows the receipt's reason for a missing time", () => {
+    const regions: Purge["regions"] = [{ region: "apac", state: "complete", reason: "its hub was late" }];
+    expect(timelineOf(purge({ regions, state: "complete" }), []).rows).toMatchObject([{ notes: ["its hub was late"] }]);
+  });
+
   it.each([
     ["lost", [{ region: "apac" }], [], "it does not respond now"],
     ["unreachable", [], [{ id: "apac", status: "unreachable" }], "it does not respond now"],
