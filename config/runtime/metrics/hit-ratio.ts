@@ -23,7 +23,7 @@ interface CountedResponse {
 
 /** Whether the hit ratio excludes a response. */
 export function isExcluded({ status, answered }: CountedResponse): boolean {
-  if (answered?.by !== "none") return false;
+  if (answered === undefined) return false;
   const ending = endingOf({ tier: answered.by, outcome: answered.outcome, status: `${Math.floor(status / 100)}xx` });
   return excludedIn({ [ending]: 1 }) > 0;
 }
