@@ -2,7 +2,7 @@
 // report or a pattern means the same in both. Invariant: if one field is invalid, the form has no scopes at all.
 
 import { readList } from "../lists/read-list.ts";
-import type { Listed, ListRefusal, ListWarning } from "../lists/scopes.ts";
+import { type Listed, type ListRefusal, type ListWarning, NO_SITE, quoted, type ReadList } from "../lists/scopes.ts";
 
 /** The default kind of scope for the lines of each text field. */
 export const USUAL = { urls: "url", prefixes: "prefix", tags: "tag", hosts: "host" } as const;
@@ -14,31 +14,56 @@ export type FormTexts = Readonly<Record<ListKind, string>>;
 export interface FormLists {
   /** The parsed scopes, each with the text field that it came from. */
   readonly scopes: readonly (Listed & { readonly field: ListKind })[];
+  /** The reasons begin with the wrong line's text, because the field does not number its lines. */
   readonly refusals: readonly (ListRefusal & { readonly field: ListKind })[];
   readonly warnings: readonly (ListWarning & { readonly field: ListKind })[];
+  /** Whether the lists have paths that the site completes. */
+  readonly hasPaths: boolean;
 }
 
 /**
  * Caches the parsed lists. The page is redrawn every two seconds, but a long list should be parsed only once for each
  * edit.
  */
-const READ = new WeakMap<FormTexts, FormLists>();
+const READ = new WeakMap<FormTexts, { readonly site: string | undefined; readonly lists: FormLists }>();
 
-/** Parses all text fields of the form. If any is invalid, the result has the reasons and no scopes. */
-export function listsOf(texts: FormTexts): FormLists {
+const NO_KNOWN_SITE = "no site is known yet that could complete a path; write the whole URL";
+
+/**
+ * Parses all text fields of the form. If any is invalid, the result has the reasons and no scopes. `site` is the scheme
+ * and host that complete paths.
+ */
+export function listsOf(texts: FormTexts, site?: string): FormLists {
   const known = READ.get(texts);
-  if (known !== undefined) return known;
-  const read = (Object.keys(USUAL) as ListKind[]).map((field) => ({
-    field,
-    list: readList(texts[field].replace(/\r\n?/g, "\n"), { usual: USUAL[field] }),
-  }));
-  const refusals = read.flatMap(({ field, list }) => (list.kind === "invalid" ? [{ ...list, field }] : []));
+  if (known !== undefined && known.site === site) return known.lists;
+  const read = (Object.keys(USUAL) as ListKind[]).map((field) => ({ field, ...readField(texts[field], field, site) }));
+  const refusals = read.flatMap(({ field, list }) =>
+    list.kind === "invalid" ? [{ ...list, why: reasonOf(list), field }] : [],
+  );
   const scopes = read.flatMap(({ field, list }) =>
     list.kind === "list" && refusals.length === 0 ? list.scopes.map((scope) => ({ ...scope, field })) : [],
   );
   const warnings = read.flatMap(({ field, list }) =>
     list.kind === "list" ? list.warnings.map((warning) => ({ ...warning, field })) : [],
   );
-  READ.set(texts, { scopes, refusals, warnings });
-  return { scopes, refusals, warnings };
+  const lists = { scopes, refusals, warnings, hasPaths: read.some(({ hasPaths }) => hasPaths) };
+  READ.set(texts, { site, lists });
+  return lists;
 }
+
+/** Uses `site` only if the list needs it. A table whose rows name their own sites must not purge this one too. */
+function readField(
+  typed: string,
+  field: ListKind,
+  site: string | undefined,
+): { readonly list: ReadList; readonly hasPaths: boolean } {
+  const [text, usual] = [typed.replace(/\r\n?/g, "\n"), USUAL[field]];
+  const list = readList(text, { usual });
+  const lacksSite = list.kind === "invalid" || list.warnings.some(({ why }) => why.includes(NO_SITE));
+  if (!site || !lacksSite) return { list, hasPaths: false };
+  const completed = readList(text, { usual, site });
+  return { list: completed, hasPaths: completed.kind === "list" };
+}
+
+const reasonOf = ({ written, why }: ListRefusal): string =>
+  `${quoted(written)}: ${why.replace(NO_SITE, NO_KNOWN_SITE)}`;

@@ -5,8 +5,17 @@
 import { isJsonObject, type JsonMembers } from "../../config/runtime/parse-json.ts";
 import { jsonError } from "../input/json-error.ts";
 import { type Cell, hasUrl, SAMPLED_ROWS, TableScopes, URL_IN_TEXT } from "./columns.ts";
+import { ERROR_CELL, isErrorTag } from "./error-cells.ts";
 import type { ItemKind } from "./items.ts";
-import { type ListOptions, type ListPosition, type ListRefusal, ListScopes, type ReadList, refusal } from "./scopes.ts";
+import {
+  type ListOptions,
+  type ListPosition,
+  type ListRefusal,
+  ListScopes,
+  type ReadList,
+  refusal,
+  WrongLines,
+} from "./scopes.ts";
 import { itemsOfValue, urlsInText } from "./values.ts";
 
 /** The kind of scope that each array in a purge request lists, for Meridian's, Cloudflare's and Fastly's APIs. */
@@ -114,15 +123,18 @@ class JsonList {
     const sample = array.slice(0, SAMPLED_ROWS).filter(isRow);
     const table = new TableScopes(names, sample.map(cellsOf), { usual: kind }, this.#scopes);
     if (table.whyUnclear !== undefined) return this.#refusal(sample[0], table.whyUnclear);
+    const wrong = new WrongLines();
     for (const value of array) {
-      const refused = isRow(value) ? table.add(this.#positionOf(value), cellsOf(value)) : this.#string(value, kind);
-      if (refused !== undefined) return refused;
+      wrong.add(isRow(value) ? table.add(this.#positionOf(value), cellsOf(value)) : this.#string(value, kind));
+      if (table.isFull) break;
     }
+    if (!wrong.isEmpty) return wrong.refusal;
     const list = table.finish();
     return list.kind === "invalid" ? list : undefined;
   }
 
   #string(value: unknown, kind: ItemKind): ListRefusal | undefined {
+    if (isErrorTag(textOf(value))) return this.#refusal(value, ERROR_CELL);
     const items = typeof value === "string" ? (itemsOfValue(value, kind) ?? urlsInText(value)) : undefined;
     if (items === undefined) return this.#refusal(value, `it is not a URL or a path. ${SHAPES}`);
     return this.#scopes.add(this.#positionOf(value), items);

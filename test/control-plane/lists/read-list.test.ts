@@ -367,7 +367,7 @@ test("a list of tags has no comments and no heading, and one of prefixes needs n
 });
 
 test("only URLs can be requested", () => {
-  expect(readUrls(`${H}/a\ntag: news`)).toMatchObject({ detail: expect.stringMatching(/^line 2:/) });
+  expect(readUrls(`${H}/a\ntag: news`)).toMatchObject({ detail: expect.stringMatching(/^line 2 \("tag:news"\):/) });
 });
 
 test("a list that is too long is refused at the first line beyond the limit", () => {
