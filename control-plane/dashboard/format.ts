@@ -1,7 +1,7 @@
 // Formats numbers and instants: at most three significant digits, a short unit, and a dash for unknown values (never a
 // zero, which is a measurement). Widths stay steady from one refresh to the next, so that nothing jumps.
 
-import type { EpochMillis } from "../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
 /** The placeholder for a value that was not measured. */
 export const UNKNOWN = "–";
@@ -30,6 +30,10 @@ function scaled(value: number, kind: "count" | "measure", base: number, units: r
 export function formatCount(value: number | undefined): string {
   return value === undefined ? UNKNOWN : scaled(Math.round(value), "count", 1000, ["", "k", "M", "G", "T"]);
 }
+
+/** The tooltip of a count that `formatCount` rounds: `12,345`. Undefined for a count that it shows exactly. */
+export const exactCount = (value: number | null | undefined): string | undefined =>
+  value && value >= 999.5 ? Math.round(value).toLocaleString("en") : undefined;
 
 /** A rate: `0` for nothing at all, else like `0.42`, `42.0`, `1.23k`. */
 export function formatRate(value: number | undefined): string {
@@ -77,6 +81,9 @@ export function formatFor(at: EpochMillis, now: EpochMillis): string {
   if (passed < 86_400) return `${Math.floor(passed / 3600)} h`;
   return `${Math.floor(passed / 86_400)} d`;
 }
+
+/** A length of time in its largest whole unit, like `formatFor`. */
+export const formatSeconds = (seconds: number): string => formatFor(epochMillis(0), epochMillis(1000 * seconds));
 
 const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
 

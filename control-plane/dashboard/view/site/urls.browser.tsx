@@ -5,7 +5,7 @@ import type { JSX } from "preact";
 import { eligibleOf } from "../../../../config/runtime/metrics/hit-ratio.ts";
 import { failuresOf } from "../../../api/observe/site-problem.ts";
 import type { PageControls } from "../../controls.ts";
-import { formatCount, formatMillis } from "../../format.ts";
+import { exactCount, formatCount, formatMillis } from "../../format.ts";
 import { DASHBOARD_LIMITS } from "../../limits.ts";
 import type { SiteTraffic, UrlRow } from "../../model.ts";
 import { type Choices, chosenUrls, formatHits, nameOfUrl } from "../../site.ts";
@@ -86,9 +86,15 @@ function rowsOf(traffic: SiteTraffic, state: PageState, { choose }: PageControls
               status >= 300 && status !== 304 && <small>{status}</small>,
             ],
           },
-          sorted("Requests", "requests", ({ requests }) => formatCount(requests)),
+          sorted("Requests", "requests", ({ requests }) => (
+            <span title={exactCount(requests)}>{formatCount(requests)}</span>
+          )),
           sorted("Hits", "misses", formatHits),
-          sorted("Errors", "errors", (row) => <span class="status">{formatCount(failuresOf(row))}</span>),
+          sorted("Errors", "errors", (row) => (
+            <span class="status" title={exactCount(failuresOf(row))}>
+              {formatCount(failuresOf(row))}
+            </span>
+          )),
           sorted("Mean time", "time", ({ meanMillis }) => formatMillis(meanMillis)),
           {
             name: "Miss cause",

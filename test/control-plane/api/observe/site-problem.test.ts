@@ -62,7 +62,7 @@ test.each([
   ["a small second host fails", [get("/", 900), get(`${SECOND}/a`, 5, 404)], MAX],
   ["an unnamed host fails at several URLs", [get("/", 900), get("//new.example/ //new.example/a", 3, 404)], MAX],
   ["the first page has never worked", [get("/", 1, 404), get("/a", 99)], FIRST],
-  ["the first page of a quiet site breaks", [get("/", 900), get("/", 2, 502), 30, get("/", 1, 502), 30], FIRST],
+  ["the first page of a quiet site breaks", [get("/", 900), get("/", 2, 502), 30, get("/", 1, 502)], FIRST],
   ["a second host's first page breaks", [get(`/ ${SECOND}/`, 9), get(`${SECOND}/`, 3, 404)], FIRST],
 ])("a site is failing when %s", (_, steps, title) => expect(errorAfter(steps)?.title).toBe(title));
 
@@ -126,4 +126,20 @@ test("a failure names the worst URL, unless a large site's unlisted URLs outweig
     `${SITE}/b responds with 502. In the last minutes, 2 URLs of this host have failed.`,
   );
   expect(errorAfter(steps, 2)).toBeUndefined();
+});
+
+test.each([
+  [[get("/", 9), get("/", 3, 502), 0.99], FIRST, undefined],
+  [[get("/", 9), get("/", 3, 502), 1.01], "The first page failed 1 min ago", true],
+  [[get("/", 9), get("/", 3, 502), 150], "The first page failed 2 h ago", true],
+  [[get(PAGES, 3, 502), 5.5], "Most requests failed 5 min ago", true],
+  [[get(PAGES, 9, 502), 2, get("/rare", 1, 502)], MAX, undefined],
+])("a failure that has not recurred for a minute is given with its age: %#", (steps, title, isPast) => {
+  const problem = errorAfter(steps);
+  expect([problem?.title, problem?.isPast]).toEqual([title, isPast]);
+});
+
+test("one host's past failure does not hide another host's present one", () => {
+  const steps = [get(`/ ${SECOND}/`, 9), get("/", 3, 502), 30, get(`${SECOND}/`, 3, 404)];
+  expect(errorAfter(steps)).toMatchObject({ site: SECOND, title: FIRST });
 });

@@ -46,6 +46,15 @@ it("an empty page of purges still names its cursor", async () => {
   expect(out).toContain("purge list --cursor next");
 });
 
+it.each([
+  ["a purge", { status: 200, body: { purges: [RECEIPT] } }, RECEIPT.id],
+  ["the cursor of a page that is refused", { status: 403, body: {} }, "purge list --cursor next"],
+])("the list reads past an empty page, and shows %s", async (_, second, shown) => {
+  const empty = { status: 200, body: { purges: [], cursor: "next" } };
+  const address = await api.start(({ url }) => (url.includes("cursor=next") ? second : empty));
+  expect((await runCommand(register, ["purge", "list", "--api", address])).out).toContain(shown);
+});
+
 describe("a receipt that holds", () => {
   it("is signed and in every hub's log, and the output states what that does not prove", async () => {
     const run = await verify(responderWith(RECEIPT), [RECEIPT.id]);
