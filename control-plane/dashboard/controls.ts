@@ -2,16 +2,21 @@
 // itself.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import type { OpenQuestion } from "./questions.ts";
 import type { Choices } from "./site.ts";
-import type { Action } from "./state.ts";
+import type { Action, PagedList } from "./state.ts";
+import type { TailFilters } from "./tail.ts";
 
 export interface PageControls {
   /** Changes the page's state without calling the API. */
   dispatch(action: Action): void;
-  signIn(token: string): void;
+  /** Signs in with a token, or with a link that contains one. */
+  signIn(text: string): void;
   signOut(): void;
-  setDrained(region: RegionId, drained: boolean): void;
-  /** Submits the purge form, unless it is empty. */
+  askToDrain(region: RegionId): void;
+  /** Does what the question asked about. */
+  confirm(question: OpenQuestion): void;
+  /** Submits the purge form, unless it is empty. A broad purge is confirmed first. */
   purge(): void;
   dryRun(): void;
   /** Changes display choices, such as the period or the sort order. */
@@ -21,14 +26,16 @@ export interface PageControls {
    * dialog.
    */
   lookUp(text: string, from?: string): void;
-  /** Purges the URL that is open in the dialog. */
+  /** Purges the URL that is open in the dialog. A prefix is confirmed first. */
   purgeOpened(): void;
   /** Reloads the purge receipt shown in the dialog. */
   readReceipt(): void;
   /** Fetches the open receipt again, and saves it as a file. */
   downloadReceipt(): void;
   closeReceipt(): void;
-  /** Starts the live tail with the current filters, until `pause`. */
-  listen(): void;
+  /** Shows the page of a list that begins at `cursor`. */
+  showOlder(list: PagedList, cursor: string): void;
+  /** Starts the live tail with these filters, until `pause`. */
+  listen(filters: TailFilters): void;
   pause(): void;
 }

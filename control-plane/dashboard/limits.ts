@@ -1,7 +1,7 @@
 // Limits of the dashboard's page.
 
 export const DASHBOARD_LIMITS = {
-  /** Refresh interval of a live page. A refresh makes at most six requests, well within a token's rate limit. */
+  /** Refresh interval of a live page. A refresh makes at most seven requests, well within a token's rate limit. */
   dashboardRefreshMillis: 2_000,
   /** A page is idle after this long without user activity: enough to read a view, or to watch a purge take effect. */
   dashboardIdleAfterMillis: 120_000,
@@ -17,6 +17,8 @@ export const DASHBOARD_LIMITS = {
    * jump with each batch.
    */
   dashboardRecentMillis: 10_000,
+  /** How many refused requests a session remembers, so as not to repeat them. */
+  dashboardRefusals: 50,
   /** How many purges are listed: as many as the panel shows with a little scrolling. */
   dashboardPurges: 20,
   /**

@@ -7,6 +7,8 @@ import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { Responses } from "./responses.ts";
 
 export type RegionList = Responses["regions"];
+/** What the session's token may do. */
+export type Caller = NonNullable<RegionList["caller"]>;
 export type Region = RegionList["regions"][number];
 export type LostRegion = NonNullable<RegionList["lostRegions"]>[number];
 export type CutLink = NonNullable<RegionList["cutLinks"]>[number];
@@ -73,7 +75,15 @@ export interface PageProblem {
   readonly detail?: string;
   /** Errors in single fields, by JSON pointer into the request body. */
   readonly errors: readonly { readonly pointer: string; readonly detail: string }[];
+  /** Set if the request was for a change, and was neither confirmed nor refused. */
+  readonly mayHaveHappened?: true;
 }
+
+/**
+ * Whether a request was refused, and so changed nothing. A 5xx is no refusal: a hub may have saved the change before the
+ * response was lost, or before too few other hubs confirmed it.
+ */
+export const isRefusal = ({ status }: PageProblem): boolean => status >= 300 && status < 500;
 
 /** The outcome of a request: a valid response, or why there is none. */
 export type PageResult<Value> =

@@ -24,6 +24,8 @@ export interface PurgeForm {
   /** The selected tab: the kind of scope whose text field is shown. */
   readonly kind: ScopeKind;
   readonly text: Readonly<Record<ListKind, string>>;
+  /** The site, as scheme and host, that completes a path in the lists. */
+  readonly site?: string | undefined;
   readonly soft: boolean;
   readonly keepImmutable: boolean;
   /** Whether to refill the cache after the purge, with a separate request. */
@@ -61,13 +63,13 @@ export const countLines = (text: string): number => text.split("\n").filter((lin
 
 /** Why the form's lists cannot be sent, as the API would report it; undefined if they can. */
 export function listProblem(form: PurgeForm): PageProblem | undefined {
-  const refusals = form.kind === "everything" ? [] : listsOf(form.text).refusals;
+  const refusals = form.kind === "everything" ? [] : listsOf(form.text, form.site).refusals;
   const errors = refusals.map(({ field, why }) => ({ pointer: `/${field}`, detail: why }));
   return errors.length === 0 ? undefined : { status: 422, title: "A list cannot be read", errors };
 }
 
 const scopesOf = (form: PurgeForm, kind: ListKind): FormLists["scopes"] =>
-  listsOf(form.text).scopes.filter((scope) => USUAL[kind] === scope.kind);
+  listsOf(form.text, form.site).scopes.filter((scope) => USUAL[kind] === scope.kind);
 
 /** The request body; undefined if the form is empty or a list is refused. `everything` omits the lists, since it includes them. */
 export function bodyOf(form: PurgeForm): FormBody | undefined {
@@ -98,7 +100,11 @@ const NOUNS: Readonly<Record<ListKind, readonly [one: string, many: string]>> = 
  * form is sent.
  */
 export const listWarnings = (form: PurgeForm): string[] =>
-  listsOf(form.text).warnings.map(({ field, detail }) => `In the ${NOUNS[field][1]}, ${detail}.`);
+  listsOf(form.text, form.site).warnings.map(({ field, detail }) => `In the ${NOUNS[field][1]}, ${detail}.`);
+
+/** Says where paths in the lists are purged, since a deployment may have several sites. Undefined if there are none. */
+export const pathsNote = (form: PurgeForm): string | undefined =>
+  listsOf(form.text, form.site).hasPaths ? `Paths are purged on ${form.site}.` : undefined;
 
 /** The scopes as the purge button names them: `2 URLs and 1 tag`, `everything`, or empty. */
 export function summaryOf(form: PurgeForm): string {
@@ -130,7 +136,7 @@ export function fieldErrors(form: PurgeForm, problem: PageProblem): readonly Fie
     const [, name = "", index] = pointer.replace(/^#/, "").split("/");
     const kind = LIST_KINDS.find((list) => list === name);
     if (kind) {
-      const refusal = listsOf(form.text).refusals.find(({ field }) => field === kind);
+      const refusal = listsOf(form.text, form.site).refusals.find(({ field }) => field === kind);
       const { field = kind, line } = (index === undefined ? refusal : scopesOf(form, kind)[Number(index)]) ?? {};
       return { field, pointer, detail, ...(line !== undefined && { line }) };
     }

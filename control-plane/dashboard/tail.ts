@@ -1,9 +1,9 @@
 // The state of the live tail, which shows requests as they happen: its filters, whether it listens, and the latest
-// requests. `api-client.browser.ts` reads the stream.
+// requests. `stream.browser.ts` starts and stops the stream.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
-import type { PageProblem, PageTailEvent } from "./model.ts";
+import { instantOf, type PageProblem, type PageTailEvent } from "./model.ts";
 
 export type PageTailRequest = Extract<PageTailEvent, { kind: "request" }>;
 
@@ -37,8 +37,10 @@ export interface TailState {
   readonly wasSuspended: boolean;
 }
 
+export const NO_FILTERS: TailFilters = { status: "", outcome: "", host: "", path: "", region: "" };
+
 export const EMPTY_TAIL: TailState = {
-  filters: { status: "", outcome: "", host: "", path: "", region: "" },
+  filters: NO_FILTERS,
   stream: { kind: "paused" },
   silent: [],
   requests: [],
@@ -46,7 +48,38 @@ export const EMPTY_TAIL: TailState = {
   wasSuspended: false,
 };
 
-/** The state after `events`, which come oldest first. Only the latest requests are kept. */
+/** Converts what the user typed to the API's spelling: `404, 5XX` to `404,5xx`, and `products/*` to `/products/`. */
+export function filtersFrom(typed: (name: keyof TailFilters) => string): TailFilters {
+  const list = (name: keyof TailFilters) =>
+    typed(name)
+      .toLowerCase()
+      .split(/[\s,]+/)
+      .filter(Boolean)
+      .join(",");
+  const path = typed("path")
+    .trim()
+    .replace(/\*+$/, "")
+    .replace(/^(?=[^/])/, "/");
+  return { status: list("status"), outcome: list("outcome"), host: list("host"), path, region: list("region") };
+}
+
+/** Refuses a pattern as the path, which the API would take literally, so that it would match nothing. */
+export const filterProblem = ({ path }: TailFilters): PageProblem | undefined =>
+  path.includes("*")
+    ? {
+        status: 400,
+        title: "Path prefix takes the beginning of a path, such as /products/, and no pattern",
+        errors: [],
+      }
+    : undefined;
+
+/** The state with `filters`. Other filters empty the list, whose rows may not match them. */
+export const withFilters = (tail: TailState, filters: TailFilters): TailState =>
+  (Object.keys(filters) as (keyof TailFilters)[]).every((name) => filters[name] === tail.filters[name])
+    ? tail
+    : { ...EMPTY_TAIL, filters };
+
+/** The state after `events`, which come oldest first for each region. Only the latest requests are kept. */
 export function withEvents(tail: TailState, events: readonly PageTailEvent[]): TailState {
   let { stream, silent, omitted } = tail;
   const added: PageTailRequest[] = [];
@@ -71,6 +104,8 @@ export function withEvents(tail: TailState, events: readonly PageTailEvent[]): T
         break;
     }
   }
-  const requests = [...added, ...tail.requests].slice(0, DASHBOARD_LIMITS.dashboardTailRequests);
+  const requests = [...added, ...tail.requests]
+    .sort((a, b) => instantOf(b.at) - instantOf(a.at))
+    .slice(0, DASHBOARD_LIMITS.dashboardTailRequests);
   return { ...tail, stream, silent, omitted, requests };
 }

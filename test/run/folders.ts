@@ -7,7 +7,9 @@ const platform = (names: string): string[] => below("platform", names);
 const sites = (names: string): string[] => below("sites", names);
 const below = (folder: string, names: string): string[] => names.split(" ").map((name) => `${folder}/${name}`);
 
-const DASHBOARD = scenarios("dashboard dashboard-live dashboard-site dashboard-views");
+const DASHBOARD = scenarios(
+  "dashboard deployed-dashboard dashboard-live dashboard-site dashboard-state dashboard-views",
+);
 const OWN_CODE = [
   ...scenarios("local/own-code local/own-bindings own-bindings like-wrangler earlier-workers"),
   "package/edits",

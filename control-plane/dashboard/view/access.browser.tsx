@@ -1,25 +1,32 @@
 // The Access view: the audit log and the list of tokens. It is read-only: `meridian token` creates and revokes tokens.
 
 import type { JSX } from "preact";
-import { someOf } from "../../../config/runtime/text/wording.ts";
+import { formatPlural, someOf } from "../../../config/runtime/text/wording.ts";
+import type { PageControls } from "../controls.ts";
 import { formatAgo, formatDate } from "../format.ts";
 import { instantOf } from "../model.ts";
 import type { Responses } from "../responses.ts";
 import { nowOf, type PageState } from "../state.ts";
 import { linkToReceipt } from "../views.ts";
+import { pager } from "./pager.browser.tsx";
 import { panel, table, whenLoaded } from "./table.browser.tsx";
 
 type AuditRow = Responses["audit"]["entries"][number];
 type TokenRow = Responses["tokens"]["tokens"][number];
 
-export function accessView(state: PageState): readonly JSX.Element[] {
-  const { audit, tokens } = state.responses;
+export function accessView(state: PageState, controls: PageControls): readonly JSX.Element[] {
+  const { tokens } = state.responses;
+  const audit = state.older.audit ?? state.responses.audit;
+  const cursor = audit?.kind === "value" ? audit.value.cursor : undefined;
   return [
     panel(
       "audit",
       "Audit log",
-      whenLoaded(audit, ({ entries }) => auditTable(entries, state)),
-      "The latest changes and refused requests. `meridian audit --help` says how to filter them and to read further back.",
+      <>
+        {whenLoaded(audit, (found) => auditTable(found, state))}
+        {pager("audit", cursor, state, controls)}
+      </>,
+      "The latest changes and refused requests. `meridian audit --help` says how to filter them.",
     ),
     panel(
       "tokens",
@@ -30,13 +37,16 @@ export function accessView(state: PageState): readonly JSX.Element[] {
   ];
 }
 
-const auditTable = (entries: readonly AuditRow[], state: PageState): JSX.Element =>
+const auditTable = ({ entries, cursor }: Responses["audit"], state: PageState): JSX.Element =>
   table<AuditRow>({
     label: "Audit log",
     rows: entries,
     keyOf: ({ id }) => id,
     classOf: ({ outcome }) => (outcome === "done" || outcome === "started" ? "" : "bad"),
-    empty: "No changes yet.",
+    empty:
+      cursor === undefined && state.older.audit === undefined
+        ? "No changes yet."
+        : "This page has no entries for this token.",
     columns: [
       { name: "Time", cell: ({ at }) => <span title={at}>{formatAgo(instantOf(at), nowOf(state))}</span> },
       { name: "Actor", kind: "name", cell: ({ by = "unknown" }) => by },
@@ -44,7 +54,11 @@ const auditTable = (entries: readonly AuditRow[], state: PageState): JSX.Element
       { name: "Details", kind: "wide", cell: ({ about, of }) => someOf(about, of) },
       {
         name: "Outcome",
-        cell: ({ outcome, count }) => <span class="status">{count > 1 ? `${outcome} (${count} times)` : outcome}</span>,
+        cell: ({ outcome, count }) => (
+          <span class="status">
+            {count > 1 ? `${outcome}, and ${formatPlural(count - 1, "other refusal")}` : outcome}
+          </span>
+        ),
       },
       { name: "Address", cell: ({ client = "" }) => client },
     ],

@@ -4,14 +4,14 @@
 import type { JSX } from "preact";
 import { isAdvised, MEASURED } from "../../../config/runtime/explain/causes.ts";
 import { listedCauseOf, listedRatioOf } from "../../../config/runtime/metrics/hit-ratio.ts";
-import { formatCount, formatRatio } from "../format.ts";
+import { formatRatio } from "../format.ts";
 import { DASHBOARD_LIMITS } from "../limits.ts";
 import type { TopLists } from "../model.ts";
 import type { PageState } from "../state.ts";
 import { adviceList, withheldList } from "./advice.browser.tsx";
 import { cookiePanels } from "./cookies.browser.tsx";
 import { prose } from "./prose.browser.tsx";
-import { type PageColumn, panel, table, whenLoaded } from "./table.browser.tsx";
+import { countCell, type PageColumn, panel, table, whenLoaded } from "./table.browser.tsx";
 
 type TopRow = TopLists["urls"][number];
 type MissCause = TopRow["causes"][number];
@@ -30,7 +30,7 @@ const hitColumns = (rows: readonly Counted[]): PageColumn<Counted>[] => [
 const EXCLUDED: PageColumn<Counted> = {
   name: "Excluded",
   kind: "number",
-  cell: (top) => formatCount(top.excluded ?? 0),
+  cell: (top) => countCell(top.excluded ?? 0),
 };
 
 export function cachingView({ responses: { top } }: PageState): readonly (JSX.Element | false)[] {
@@ -66,10 +66,10 @@ function hostsPanel({ hosts = [] }: TopLists): JSX.Element | false {
     empty: "",
     columns: [
       { name: "Host", kind: "wide", cell: ({ name }) => <span class="id">{name}</span> },
-      { name: "Requests", kind: "number", cell: ({ requests }) => formatCount(requests) },
+      { name: "Requests", kind: "number", cell: ({ requests }) => countCell(requests) },
       ...hitColumns(hosts),
-      { name: "4xx", kind: "number", cell: ({ clientErrors }) => formatCount(clientErrors) },
-      { name: "5xx", kind: "number", cell: ({ errors }) => formatCount(errors) },
+      { name: "4xx", kind: "number", cell: ({ clientErrors }) => countCell(clientErrors) },
+      { name: "5xx", kind: "number", cell: ({ errors }) => countCell(errors) },
     ],
   });
   return (
@@ -91,7 +91,7 @@ function list(
     empty: "",
     columns: [
       { name, kind: "wide", cell: (top) => <span class="id">{top.name}</span> },
-      { name: "Requests", kind: "number", cell: ({ requests }) => formatCount(requests) },
+      { name: "Requests", kind: "number", cell: ({ requests }) => countCell(requests) },
       ...more,
       { name: "Main cause", kind: "wide", cell: (top) => listedCauseOf(top)?.text },
     ],
@@ -111,7 +111,7 @@ const whyTable = (lists: TopLists): JSX.Element =>
         kind: "wide",
         cell: ({ text, excluded }) => (excluded ? `${text} (excluded from hit ratios)` : text),
       },
-      { name: "Misses", kind: "number", cell: ({ misses }) => formatCount(misses) },
+      { name: "Misses", kind: "number", cell: ({ misses }) => countCell(misses) },
       { name: "What to do", kind: "wide", cell: (cause) => <span>{prose(remedyOf(cause, lists))}</span> },
     ],
   });

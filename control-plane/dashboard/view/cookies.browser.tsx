@@ -3,17 +3,16 @@
 
 import type { JSX } from "preact";
 import { COOKIE_VERDICT_TEXTS } from "../../api/observe/cookie-verdicts.ts";
-import { formatCount } from "../format.ts";
 import { DASHBOARD_LIMITS } from "../limits.ts";
 import type { TopLists } from "../model.ts";
-import { type PageColumn, panel, table } from "./table.browser.tsx";
+import { countCell, type PageColumn, panel, table } from "./table.browser.tsx";
 
 type CookieRow = NonNullable<TopLists["cookies"]>[number];
 
 const counted = (name: string, countOf: (cookie: CookieRow) => number): PageColumn<CookieRow> => ({
   name,
   kind: "number",
-  cell: (cookie) => formatCount(countOf(cookie)),
+  cell: (cookie) => countCell(countOf(cookie)),
 });
 
 /** The cookies panel, or none if no cookie has caused a miss. */

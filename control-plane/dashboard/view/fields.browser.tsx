@@ -1,7 +1,7 @@
 // Parts that several views have: a text field, a choice among a few values, and a modal dialog.
 
 import type { ComponentChildren, JSX } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 
 interface FieldOf {
   readonly id: string;
@@ -11,22 +11,37 @@ interface FieldOf {
   readonly wide?: true;
 }
 
-/** A labelled text field in a row of fields. Without `onInput`, `value` is only its initial text. */
-export const field = ({ id, name, value, example, wide }: FieldOf, onInput?: (value: string) => void): JSX.Element => (
-  <div class={wide ? "field wide" : "field"}>
-    <label for={id}>{name}</label>
-    <input
-      id={id}
-      name={id}
-      type="text"
-      {...(onInput ? { value } : { defaultValue: value })}
-      placeholder={example}
-      autocomplete="off"
-      spellcheck={false}
-      onInput={(event: Event) => onInput?.((event.currentTarget as HTMLInputElement).value)}
-    />
-  </div>
+/**
+ * A labelled text field in a row of fields. Without `onInput`, the user's text is a draft until the form is submitted.
+ * When `value` changes, as after Back, the form's drafts give way to their values.
+ */
+export const field = (of: FieldOf, onInput?: (value: string) => void): JSX.Element => (
+  <Field {...of} onInput={onInput} />
 );
+
+function Field(props: FieldOf & { readonly onInput: ((value: string) => void) | undefined }): JSX.Element {
+  const { id, name, value, example, wide, onInput } = props;
+  const input = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => {
+    if (onInput === undefined) input.current?.form?.reset();
+  }, [value]);
+  return (
+    <div class={wide ? "field wide" : "field"}>
+      <label for={id}>{name}</label>
+      <input
+        ref={input}
+        id={id}
+        name={id}
+        type="text"
+        {...(onInput ? { value } : { defaultValue: value })}
+        placeholder={example}
+        autocomplete="off"
+        spellcheck={false}
+        onInput={(event: Event) => onInput?.((event.currentTarget as HTMLInputElement).value)}
+      />
+    </div>
+  );
+}
 
 /** Makes a submit handler that passes the form's values to `handle`, instead of letting the browser send them. */
 export const submitted =
@@ -42,8 +57,9 @@ export const tabs = <Value extends string>(
   options: readonly (readonly [Value, ComponentChildren])[],
   chosen: Value,
   choose: (value: Value) => void,
+  { disabled = false } = {},
 ): JSX.Element => (
-  <fieldset class="tabs">
+  <fieldset class="tabs" disabled={disabled}>
     <legend class="unseen">{legend}</legend>
     {options.map(([value, name]) => (
       <label key={value} class={value === chosen ? "chosen" : ""}>

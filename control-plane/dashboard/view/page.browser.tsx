@@ -28,8 +28,14 @@ import { urlDialog } from "./site/url.browser.tsx";
 import { urlsPanel } from "./site/urls.browser.tsx";
 import { failure, verdict } from "./verdict.browser.tsx";
 
-export function page(state: PageState, controls: PageControls): JSX.Element | null {
-  if (state.session.kind === "checking") return null;
+const CHECKING = (
+  <main key="checking" class="sign-in" aria-busy="true">
+    <p class="muted">Signing in.</p>
+  </main>
+);
+
+export function page(state: PageState, controls: PageControls): JSX.Element {
+  if (state.session.kind === "checking") return CHECKING;
   if (state.session.kind === "signed-out") return signIn(state.session.message, controls);
   return (
     <div class={`page ${state.connection.kind === "lost" ? "stale" : ""}`}>
@@ -65,7 +71,7 @@ function view(state: PageState, controls: PageControls): readonly (JSX.Element |
     case "requests":
       return [errorsPanel(state), tailPanel(state, controls)];
     case "purges":
-      return [purgeFormPanel(state, controls), purgeListPanel(state)];
+      return [purgeFormPanel(state, controls), purgeListPanel(state, controls)];
     case "network":
       if (isLimitedIn(state)) return [regionsPanel(state, controls)];
       return [
@@ -77,7 +83,7 @@ function view(state: PageState, controls: PageControls): readonly (JSX.Element |
         shardsPanel(state),
       ];
     case "access":
-      return accessView(state);
+      return accessView(state, controls);
   }
 }
 
@@ -114,7 +120,7 @@ function signIn(message: string | undefined, controls: PageControls): JSX.Elemen
           <code>.meridian/token</code>
           {", and "}
           <code>npx meridian up</code>
-          {" prints a link that contains it."}
+          {" prints a link that you can paste here."}
         </p>
       </form>
     </main>

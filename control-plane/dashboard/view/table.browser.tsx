@@ -3,6 +3,7 @@
 // explicit roles in views for this reason, and because a status region with headings must be a `div`.
 
 import type { ComponentChildren, JSX } from "preact";
+import { exactCount, formatCount } from "../format.ts";
 import type { PageResult } from "../model.ts";
 import { explain } from "./problem.browser.ts";
 import { prose } from "./prose.browser.tsx";
@@ -71,6 +72,9 @@ export function table<Row>({ label, columns, rows, keyOf, classOf, empty }: Tabl
 function contentOf<Row>({ kind, cell }: PageColumn<Row>, row: Row): ComponentChildren {
   return kind === "name" ? <span>{cell(row)}</span> : cell(row);
 }
+
+/** A count for a table cell. If it is rounded, its tooltip has the exact number. */
+export const countCell = (count: number): JSX.Element => <span title={exactCount(count)}>{formatCount(count)}</span>;
 
 /** A status text for a table cell, with a dot in the row's colour. */
 export const withDot = (text: string, remark?: string): JSX.Element => (

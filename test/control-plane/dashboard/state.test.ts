@@ -4,7 +4,9 @@ import { describe, expect, it } from "vitest";
 import { REGIONS } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { DryRun, PageProblem, Purge, Region, RegionList, Sample } from "../../../control-plane/dashboard/model.ts";
+import { selectionOf } from "../../../control-plane/dashboard/selection.ts";
 import { type Action, alertsIn, type PageState, reduce, SIGNED_OUT } from "../../../control-plane/dashboard/state.ts";
+import type { Address } from "../../../control-plane/dashboard/views.ts";
 import { countersOf, sampleOf } from "./samples.ts";
 
 const problem: PageProblem = { status: 503, title: "No hub can be reached", errors: [] };
@@ -45,6 +47,8 @@ const refreshed = (at: number, purges: Purge[] = [], requests = 0): Action => ({
 });
 const signedIn: Action = { kind: "signed-in", by: "token" };
 const typed: Action = { kind: "form-edited", edit: { text: { urls: "https://a/1" } } };
+
+const at = (address: Address, query = ""): Action => ({ kind: "opened", address, selection: selectionOf(query) });
 
 const stateAfter = (...actions: Action[]): PageState => actions.reduce(reduce, SIGNED_OUT);
 
@@ -154,6 +158,17 @@ describe("a purge", () => {
     });
   });
 
+  it("cannot be edited while it is sent", () => {
+    const sending = stateAfter(signedIn, typed, sent);
+    expect(reduce(sending, { kind: "form-edited", edit: { text: { urls: "https://a/2" } } })).toBe(sending);
+  });
+
+  it("stays listed through a refresh that predates it, but not for ever", () => {
+    const accepted = stateAfter(signedIn, typed, sent, { kind: "purge-accepted", purge: purge("new") });
+    expect(reduce(accepted, refreshed(5)).purges?.map(({ id }) => id)).toEqual(["new"]);
+    expect(reduce(accepted, refreshed(60_000)).purges).toEqual([]);
+  });
+
   it("is another purge after an edit", () => {
     const state = stateAfter(signedIn, typed, sent, { kind: "purge-failed", problem }, typed);
     expect(state.form.idempotencyKey).toBeUndefined();
@@ -221,7 +236,7 @@ it("drops what it learns of a URL after another one was opened", () => {
     { view: "site", url: "https://a/1" } as const,
     { view: "site", url: "https://a/2" } as const,
   ];
-  const opened = stateAfter(signedIn, { kind: "opened", address: first }, { kind: "opened", address: second });
+  const opened = stateAfter(signedIn, at(first), at(second));
   expect(reduce(opened, { kind: "learned", of: first, opened: { purge: "sending" } }).opened).toEqual({});
   expect(reduce(opened, { kind: "learned", of: second, opened: { purge: "sending" } }).opened).toEqual({
     purge: "sending",
@@ -243,7 +258,7 @@ describe("draining", () => {
       { kind: "drain-sent", region: "weur" },
       { kind: "drain-failed", region: "weur", problem },
     );
-    expect(failed).toMatchObject({ draining: [], failure: { what: "Region weur was not changed" } });
+    expect(failed).toMatchObject({ draining: [], failure: { region: "weur", problem } });
     expect(reduce(failed, { kind: "failure-closed" }).failure).toBeUndefined();
   });
 });

@@ -2,7 +2,13 @@
 
 import { expect, it } from "vitest";
 import { DASHBOARD_LIMITS } from "../../../control-plane/dashboard/limits.ts";
-import { EMPTY_TAIL, type PageTailRequest, withEvents } from "../../../control-plane/dashboard/tail.ts";
+import {
+  EMPTY_TAIL,
+  filterProblem,
+  filtersFrom,
+  type PageTailRequest,
+  withEvents,
+} from "../../../control-plane/dashboard/tail.ts";
 
 const request = (requestId: string): PageTailRequest => ({
   kind: "request",
@@ -24,6 +30,20 @@ it("shows the latest requests first, and drops the oldest", () => {
   const many = Array.from({ length: DASHBOARD_LIMITS.dashboardTailRequests }, (_, index) => request(String(index)));
   expect(withEvents(tail, many).requests.map(({ requestId }) => requestId)).not.toContain("c");
   expect(withEvents(tail, many).requests).toHaveLength(DASHBOARD_LIMITS.dashboardTailRequests);
+});
+
+it("orders the requests of several regions by time", () => {
+  const madeAt = (time: number) => ({ ...request(String(time)), at: new Date(time).toISOString() });
+  const tail = withEvents(withEvents(EMPTY_TAIL, [madeAt(1), madeAt(3)]), [madeAt(2)]);
+  expect(tail.requests.map(({ requestId }) => requestId)).toEqual(["3", "2", "1"]);
+});
+
+it("reads filters as people type them, and refuses a pattern that would match nothing", () => {
+  const typed = { status: " 404, 5XX", outcome: "Miss hit", host: "", path: "products/*", region: "WEUR," };
+  const filters = filtersFrom((name) => typed[name]);
+  expect(filters).toEqual({ status: "404,5xx", outcome: "miss,hit", host: "", path: "/products/", region: "weur" });
+  expect(filterProblem(filters)).toBeUndefined();
+  expect(filterProblem({ ...filters, path: "/*.css" })?.title).toContain("no pattern");
 });
 
 it("names the regions that do not respond, until they do", () => {

@@ -10,11 +10,11 @@ import {
   notableCaches,
 } from "../../../api/observe/cache-sizes.ts";
 import type { PageControls } from "../../controls.ts";
-import { formatBytes, formatCount, formatRatio, UNKNOWN } from "../../format.ts";
+import { formatBytes, formatRatio, UNKNOWN } from "../../format.ts";
 import { reportOf } from "../../model.ts";
 import type { PageState } from "../../state.ts";
 import { prose } from "../prose.browser.tsx";
-import { panel, table, withDot } from "../table.browser.tsx";
+import { countCell, panel, table, withDot } from "../table.browser.tsx";
 
 const NAMES = { memory: "memory", disk: "disk", edge: "edges" } as const;
 const NOTE =
@@ -35,9 +35,9 @@ export function cachesPanel({ regions, sample, choices }: PageState, { choose }:
       { name: "Cache", cell: ({ region, cache }) => `${region} ${NAMES[cache]}` },
       { name: "Verdict", cell: ({ verdict }) => withDot(verdict) },
       { name: "Fill", cell: fillCell },
-      { name: "Evicted fresh", kind: "number", cell: ({ evictedFresh }) => formatCount(evictedFresh) },
-      { name: "Evicted expired", kind: "number", cell: ({ evictedExpired }) => formatCount(evictedExpired) },
-      { name: "Refused", kind: "number", cell: ({ refused }) => formatCount(refused) },
+      { name: "Evicted fresh", kind: "number", cell: ({ evictedFresh }) => countCell(evictedFresh) },
+      { name: "Evicted expired", kind: "number", cell: ({ evictedExpired }) => countCell(evictedExpired) },
+      { name: "Refused", kind: "number", cell: ({ refused }) => countCell(refused) },
     ],
   });
   const advice = cacheAdvice(all ?? []).map(({ text }) => (

@@ -1,0 +1,40 @@
+// What the page asks before a purge or a drain.
+
+import { expect, it } from "vitest";
+import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
+import type { Region } from "../../../control-plane/dashboard/model.ts";
+import { isBroad, wordingOf } from "../../../control-plane/dashboard/questions.ts";
+
+it.each([
+  [{ everything: true }, "Purge everything?"],
+  [{ hosts: ["a.example"] }, "Purge all of a.example?"],
+  [{ urls: ["https://a.example/x"], prefixes: ["https://a.example/"] }, "Purge all of a.example?"],
+  [{ prefixes: ["https://a.example/blog", "https://a.example/news"] }, "Purge 2 prefixes?"],
+] as const)("asks before the purge %j", (body, title) => {
+  expect(isBroad(body)).toBe(true);
+  expect(wordingOf({ kind: "purge", source: "form", body }, [], []).title).toBe(title);
+});
+
+it("does not ask before a purge of URLs and tags", () => {
+  expect(isBroad({ urls: ["https://a.example/"], tags: ["tea"] })).toBe(false);
+});
+
+const region = (id: RegionId, more: Partial<Region> = {}): Region => ({
+  id,
+  ...REGIONS[id],
+  status: "up",
+  drained: false,
+  shards: 1,
+  ...more,
+});
+
+it.each([
+  [{}, [], /^New requests go to the next nearest region\. The drained/],
+  [{}, ["account"], /^Clients of the route account get errors/],
+  [{}, undefined, /If a route's residency allows no other region/],
+  [{ drained: true }, ["pages"], /^No other region serves clients/],
+  [{ status: "unreachable" }, [], /^No region that is left responds \(enam\)/],
+] as const)("says what a drain ends if the other region is %j and the routes are %j", (other, unservedRoutes, text) => {
+  const regions = [region("weur"), region("enam", other)];
+  expect(wordingOf({ kind: "drain", region: "weur", unservedRoutes }, regions, []).text).toMatch(text);
+});
