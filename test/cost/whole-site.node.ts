@@ -162,14 +162,19 @@ export class WholeSite {
 
   /** Calls the control API, with a POST if there is a body. The response's body arrives only while time passes. */
   control(path: string, body?: object, from = "IAD"): Promise<Response> {
-    const isolate = this.#isolateIn(from);
-    const { script, env } = isolate;
-    isolate.api ??= startApi(isolate.around);
     const request = new Request(`https://control.site.test${path}`, {
       method: body === undefined ? "GET" : "POST",
       headers: { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" },
       body: body && JSON.stringify(body),
     });
+    return this.sendToControl(request, from);
+  }
+
+  /** Like `control`, for a request with its own credentials, or none. */
+  sendToControl(request: Request, from = "IAD"): Promise<Response> {
+    const isolate = this.#isolateIn(from);
+    const { script, env } = isolate;
+    isolate.api ??= startApi(isolate.around);
     const edge = {
       explain: (query: object) => script.explain(env, query, ignore),
       warm: (query: object) => script.warm(env, query, ignore),
