@@ -14,7 +14,7 @@ import { explain } from "./view/problem.browser.ts";
 
 export type PageActions = Pick<
   PageControls,
-  "purge" | "dryRun" | "purgeOpened" | "askToDrain" | "confirm" | "downloadReceipt"
+  "purge" | "dryRun" | "purgeOpened" | "prepareDrain" | "confirm" | "downloadReceipt"
 >;
 
 export function actionsOf(session: PageSession, refresh: () => Promise<void>): PageActions {
@@ -42,7 +42,7 @@ export function actionsOf(session: PageSession, refresh: () => Promise<void>): P
       if (address.url === undefined || opened.purge === "sending") return;
       purge("dialog", address.url.endsWith("?") ? { prefixes: [address.url.slice(0, -1)] } : { urls: [address.url] });
     },
-    askToDrain: (region) => askToDrain(session, region),
+    prepareDrain: (region) => prepareDrain(session, region),
     downloadReceipt: () => downloadReceipt(session),
   };
 }
@@ -104,7 +104,7 @@ async function dryRun(session: PageSession): Promise<void> {
 }
 
 /** Finds out which routes a drain would end, and then asks for confirmation. */
-async function askToDrain({ api, dispatch }: PageSession, region: RegionId): Promise<void> {
+async function prepareDrain({ api, dispatch }: PageSession, region: RegionId): Promise<void> {
   dispatch({ kind: "drain-sent", region });
   const response = await api.call("region", `regions/${region}`);
   const unservedRoutes = response.kind === "value" ? response.value.unservedIfDrained : undefined;

@@ -13,7 +13,8 @@ export interface PageControls {
   /** Signs in with a token, or with a link that contains one. */
   signIn(text: string): void;
   signOut(): void;
-  askToDrain(region: RegionId): void;
+  /** Finds out what a drain would end, and shows the question. */
+  prepareDrain(region: RegionId): void;
   /** Does what the question asked about. */
   confirm(question: OpenQuestion): void;
   /** Submits the purge form, unless it is empty. A broad purge is confirmed first. */

@@ -4,7 +4,6 @@
 
 import { NAVIGATION_LINES } from "../../config/runtime/http/browser-headers.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
-import { countryNamed } from "../input/place-names.ts";
 import { parseDot } from "../purge/vector.ts";
 import { queryOf } from "./api-client.browser.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
@@ -14,6 +13,7 @@ import { refreshPause } from "./refresh-mode.ts";
 import type { PageSession } from "./session.browser.ts";
 import type { PagedList } from "./state.ts";
 import { VIEWS } from "./views.ts";
+import { placeFor } from "./visitor-place.ts";
 
 const PURGES = `purges?limit=${DASHBOARD_LIMITS.dashboardPurges}&brief=true`;
 
@@ -88,7 +88,7 @@ export async function explainOpened({ api, state, dispatch }: PageSession): Prom
   const { from = "" } = of;
   const query = queryOf({
     url: of.url.replace(/\?$/, ""),
-    from: countryNamed(from) ?? from,
+    from: placeFor(from),
     live: "true",
     fields: NAVIGATION_LINES.join("\n"),
   });

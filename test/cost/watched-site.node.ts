@@ -1,6 +1,6 @@
 // A deployment whose regions have all had visitors, with its control API, on virtual time. It counts the requests to
 // objects while nothing happens, and while a dashboard is open. The dashboard is a model: it sends the requests of
-// control-plane/dashboard/app.browser.ts at the page's own rate. test/scenario/dashboard.test.ts checks the real page.
+// control-plane/dashboard/refresh.browser.ts at the page's own rate. test/scenario/dashboard.test.ts checks the real page.
 
 import { hash } from "node:crypto";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";

@@ -29,7 +29,10 @@ test("regions are shown as they are: up, joining or unreachable, and drained or 
   });
   expect(body.regions[2]).toMatchObject({ reason: "its hub cannot be reached" });
   expect(body.regions[2]).not.toHaveProperty("hub");
-  expect(await bodyOf(await world.request("/v1/regions/weur", { as: "read" }))).toEqual(body.regions[1]);
+  expect(await bodyOf(await world.request("/v1/regions/weur", { as: "read" }))).toEqual({
+    ...body.regions[1],
+    unservedIfDrained: [],
+  });
 });
 
 test("a silent hub does not delay the others", async () => {
