@@ -15,7 +15,7 @@ const failure = printFailureAsJson(process.argv.slice(2));
 // Compiled code is cached, because compiling the commands takes a quarter of the time that `--help` needs.
 if (COMPILE_CACHE !== undefined) enableCompileCache(COMPILE_CACHE);
 try {
-  const program = await buildProgram(process.argv[2]);
+  const program = await buildProgram(process.argv.slice(2));
   await program.hook("preAction", (_program, command) => protectChanges(command)).parseAsync();
 } catch (error) {
   if (error instanceof CommanderError) {

@@ -3,25 +3,18 @@
 import { readFileSync } from "node:fs";
 import { Command, Help, type Option } from "commander";
 import { packageFile } from "../package/locations.node.ts";
+import { COMMAND_GROUPS, type ListedCommand } from "./command-list.node.ts";
 import { hintFor } from "./guesses.ts";
 import { write } from "./terminal.node.ts";
 import { columnsOf, joinSentences } from "./text/wrap.node.ts";
 
-/** The commands under the headings of `--help`, the everyday ones first. */
-const GROUPS: Readonly<Record<string, readonly string[]>> = {
-  "Common:": ["init", "up", "purge", "status", "deploy", "undeploy"],
-  "Troubleshooting:": ["top", "explain", "tail", "doctor", "latency"],
-  "Operations:": ["prefetch", "config", "token", "audit", "region", "relay", "sign", "observe"],
-  "Planning and testing:": ["cost", "distances", "chaos"],
-  "Tools:": ["wrangler", "build", "completion"],
-};
-const COMMANDS = Object.values(GROUPS).flat();
+const COMMANDS = Object.values(COMMAND_GROUPS).flat();
 
 /**
- * The program with every command, or only with `wanted` if that is one: loading the others takes time and memory. Usage
- * errors throw a `CommanderError` instead of ending the process.
+ * Builds the program. Given the arguments, it loads only the command that they name, because loading takes most of a
+ * command's time. Usage errors throw a `CommanderError` instead of ending the process.
  */
-export async function buildProgram(wanted = ""): Promise<Command> {
+export async function buildProgram(words?: readonly string[]): Promise<Command> {
   const { version } = JSON.parse(readFileSync(packageFile("package.json"), "utf8")) as {
     readonly version: string;
   };
@@ -29,13 +22,13 @@ export async function buildProgram(wanted = ""): Promise<Command> {
     .description("Run, purge, measure and operate a Meridian CDN.")
     .version(version, "-V, --version", "print the version")
     .showHelpAfterError("(see --help)");
-  // `completion` needs all commands, because it lists them.
-  for (const name of COMMANDS.includes(wanted) && wanted !== "completion" ? [wanted] : COMMANDS) {
-    const command = (await import(`./commands/${name}.node.ts`)) as { readonly register: (program: Command) => void };
-    command.register(program);
+  const needed = words === undefined ? COMMANDS : neededFor(words);
+  for (const [heading, group] of Object.entries(COMMAND_GROUPS)) {
+    for (const listed of group) {
+      const command = needed.includes(listed) ? await load(program, listed) : addPlaceholder(program, listed);
+      command.description(listed.description).helpGroup(heading);
+    }
   }
-  for (const [heading, names] of Object.entries(GROUPS))
-    for (const command of program.commands) if (names.includes(command.name())) command.helpGroup(heading);
   program.commandsGroup("Tools:").helpCommand(true).configureHelp({ formatItemList });
   program.hook("preAction", (_program, command) => {
     refuseUnknownCommand(command);
@@ -62,6 +55,30 @@ export async function buildProgram(wanted = ""): Promise<Command> {
 }
 
 /**
+ * The commands to load for these arguments. The program's own options take no values, so only the first command among
+ * the arguments can run or show its help.
+ */
+function neededFor(words: readonly string[]): readonly ListedCommand[] {
+  const named = words.flatMap((word) => COMMANDS.filter(({ name, alias }) => word === name || word === alias));
+  // `completion` needs all commands, because it lists their options.
+  return named[0]?.name === "completion" ? COMMANDS : named.slice(0, 1);
+}
+
+async function load(program: Command, { name }: ListedCommand): Promise<Command> {
+  const file = (await import(`./commands/${name}.node.ts`)) as { readonly register: (program: Command) => void };
+  file.register(program);
+  return program.commands.at(-1) as Command;
+}
+
+/** Adds a command that never runs. It only appears in the program's help and in suggestions for a misspelled name. */
+function addPlaceholder(program: Command, { name, alias, usage }: ListedCommand): Command {
+  const command = program.command(`${name} ${usage.replace("[options]", "")}`.trim());
+  // Commander prints "[options]" for a command that has any option.
+  if (usage.includes("[options]")) command.option("--placeholder");
+  return alias === undefined ? command : command.alias(alias);
+}
+
+/**
  * Replaces commander's "Did you mean" with a hint from guesses.ts, if there is one. Commander goes by spelling alone,
  * and proposes `relay` for `reload`.
  */
@@ -83,7 +100,7 @@ const TERMINAL_HELP = {
  * Formats a section of the help. The groups of commands stay under one heading, "Commands:", where tools look for them.
  */
 function formatItemList(heading: string, items: string[]): string[] {
-  const headings = Object.keys(GROUPS);
+  const headings = Object.keys(COMMAND_GROUPS);
   if (!headings.includes(heading)) return items.length === 0 ? [] : [heading, ...items, ""];
   const [before, after] = [heading === headings[0] ? ["Commands:"] : [], heading === headings.at(-1) ? [""] : []];
   return [...before, ` ${heading}`, ...items, ...after];

@@ -46,7 +46,6 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   const kinds = Object.entries(FAULT_KINDS).map(([name, meaning]) => `  ${name.padEnd(26)}${meaning}`);
   program
     .command("chaos")
-    .description("inject faults into the local run, and measure the impact on clients")
     .argument("[faults...]", "faults to inject, in this order (default: the most common ones)")
     .option("--for <seconds>", "how long each fault lasts", wholeNumber(1, FAULT_SECONDS), 10)
     .option("--rest <seconds>", "time to recover after each fault", wholeNumber(1, FAULT_SECONDS), 10)

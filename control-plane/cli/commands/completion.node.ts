@@ -22,7 +22,6 @@ const START_UP_LINES = `  ~/.bashrc
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   program
     .command("completion")
-    .description("print the completion script for a shell")
     .addArgument(new Argument("<shell>", "your shell").choices(SHELLS))
     .addHelpText(
       "after",

@@ -14,7 +14,6 @@ import { columnsOf, wrap } from "../text/wrap.node.ts";
 export function register(program: Command): void {
   program
     .command("distances")
-    .description("print the emulated round-trip times between regions")
     .option("--json", "print them as one JSON object, in milliseconds")
     .action((options: { json?: boolean }) => {
       if (options.json) console.log(JSON.stringify(asObject()));

@@ -65,7 +65,6 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   addCommonOptions(
     program
       .command("doctor")
-      .description("check this machine, the configuration and a running CDN, and compare the site with its origin")
       .option("--config <file>", `configuration file (default: ${CONFIG_NAME})`)
       .option(
         "--url <url>",

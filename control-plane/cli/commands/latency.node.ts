@@ -31,7 +31,6 @@ export function register(program: Command, terminal: Terminal = processTerminal(
   const latency = program.command("latency");
   addCommonOptions(
     latency
-      .description("measure time to first byte or page views from several places, with and without the CDN")
       .option("--page", "time whole page views: the page, and then its styles, scripts and pictures")
       .option(
         "--places <list>",

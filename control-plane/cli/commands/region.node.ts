@@ -40,7 +40,6 @@ const LOCAL_CHANGES = {
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const region = program
     .command("region")
-    .description("drain and reshard regions; in the local run, also stop, start and partition them")
     .addHelpText(
       "after",
       "\nExamples:\n  npx meridian region drain apac\n      Its clients go to the next region; it still serves as a shield and receives purges.\n" +

@@ -20,7 +20,6 @@ interface Options extends CommonOptions {
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   const command = program
     .command("relay")
-    .description(RELAY_HELP.summary)
     .option("--listen <address>", RELAY_HELP.listen)
     .option("--site <url...>", RELAY_HELP.site)
     .option("--state <folder>", RELAY_HELP.state);

@@ -39,7 +39,6 @@ interface SignOptions {
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   program
     .command("sign <url>")
-    .description("sign a URL for a route that requires signatures")
     .requiredOption("--key <id>", "the key's id in the route's `signed.keys`", parseKeyId)
     .requiredOption("--secret-name <name>", "the environment variable that holds the key's secret")
     .requiredOption(

@@ -24,7 +24,6 @@ interface UndeployOptions {
 export function register(program: Command, terminal: Terminal = processTerminal()): void {
   program
     .command("undeploy")
-    .description("take Meridian off the site at once; the Worker and its control host stay")
     .argument("[hosts...]", "only these hosts (default: all of the site, except custom domains and workers.dev)")
     .option("--yes", "skip the confirmation; required without a terminal")
     .option("--env <name>", "this environment of wrangler.toml (default: CLOUDFLARE_ENV, else the main one)")

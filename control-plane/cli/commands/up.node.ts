@@ -38,7 +38,6 @@ export function register(program: Command): void {
   program
     .command("up")
     .alias("start")
-    .description("run the whole CDN on this machine until Ctrl-C")
     .option(
       "--origin <urls>",
       "use this site instead of the configured origins; add its backups after commas",

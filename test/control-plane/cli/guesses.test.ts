@@ -13,7 +13,7 @@ import { type CommandRun, runCommand } from "./run-command.ts";
 /** Parses the words with the whole program, and runs no action. Returns the usage error, or "" if there is none. */
 async function usageError(words: readonly string[]): Promise<string> {
   let printed = "";
-  const program = await buildProgram(words[0]);
+  const program = await buildProgram(words);
   const listen = (command: Command): void => {
     command.configureOutput({ writeErr: (text) => (printed += text), writeOut: () => undefined });
     command.commands.forEach(listen);
