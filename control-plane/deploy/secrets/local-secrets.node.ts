@@ -9,7 +9,7 @@ import { ownWorkerOf } from "../../local/bundle/bundle.node.ts";
 import { mentionedNames } from "../../local/own-code/mentioned-names.node.ts";
 import { PROJECT, shown } from "../../package/locations.node.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
-import { dotenvFiles, readDotenv } from "../wrangler/wrangler-variables.node.ts";
+import { dotenvFiles, readDotenv } from "../wrangler/dotenv.node.ts";
 import type { LocalSecret } from "./missing-secrets.ts";
 
 /**

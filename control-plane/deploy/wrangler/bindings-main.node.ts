@@ -7,9 +7,9 @@ import { getRegistryPath } from "@cloudflare/workers-utils";
 import type { Unstable_Config } from "wrangler";
 import type { DeclaredBindings, Emulated } from "../../local/own-code/given-bindings.ts";
 import { hasOnlyOwnSecrets } from "../../local/prepare/dev-vars.node.ts";
+import { dotenvFiles } from "./dotenv.node.ts";
 import { wrangler } from "./library.node.ts";
 import { InvalidSettings, readSettings } from "./read-settings.node.ts";
-import { dotenvFiles } from "./wrangler-variables.node.ts";
 
 /**
  * Reads the variables and bindings. `file` is empty if there is no wrangler file. `.dev.vars` and `.env` are in

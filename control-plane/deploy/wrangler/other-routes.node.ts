@@ -5,9 +5,9 @@
 import { randomUUID } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { experimental_readRawConfig } from "@cloudflare/workers-utils/config";
 import { ingressOf, type PlatformSettings, type WrittenRoute } from "../../../config/deployment/platform-settings.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
-import { wrangler } from "./library.node.ts";
 
 /** Calls `run` with a file in which the environment of `settings` has these routes. */
 export async function withRoutes<Result>(
@@ -17,7 +17,7 @@ export async function withRoutes<Result>(
   config: string = wranglerFile(),
 ): Promise<Result> {
   const { environment, name } = settings;
-  const { rawConfig: raw } = wrangler.experimental_readRawConfig({ config });
+  const { rawConfig: raw } = experimental_readRawConfig({ config });
   // Sets `workers_dev`, which wrangler would turn on without routes. Sets `name`, because only `wrangler deploy` reads
   // it from a variable.
   const changes = { name, route: undefined, routes, workers_dev: ingressOf(settings, {}).workersDev };

@@ -1,14 +1,14 @@
 // Reads wrangler.toml with wrangler's own reader, so inheritance and defaults are wrangler's. Its warnings are left to
-// wrangler itself, which would print them a second time.
+// wrangler itself, which would print them a second time. The reader comes from wrangler's package of utilities, which
+// loads much faster than wrangler.
 
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import type { Unstable_Config } from "wrangler";
+import { convertConfigToBindings, readConfig } from "@cloudflare/workers-utils/config";
 import { type BuildSettings, fileOf, type PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import { readTextLeniently } from "../../input/read-text.node.ts";
 import { PROJECT, shown } from "../../package/locations.node.ts";
 import { whyWranglerMisreads, wranglerFile } from "../../package/wrangler-file.node.ts";
-import { wrangler } from "./library.node.ts";
 import { selectionFor } from "./wrangler-variables.node.ts";
 
 /**
@@ -51,7 +51,7 @@ export function readSettings(environment: string | undefined, config: string = w
   if (misread !== undefined) throw new Error(misread);
   // An empty name is the main environment, whatever CLOUDFLARE_ENV says.
   const read = (env: string | undefined) => ({
-    ...wrangler.unstable_readConfig({ config, env: env ?? "" }, { hideWarnings: true }),
+    ...readConfig({ config, env: env ?? "" }, { hideWarnings: true, logger: console }),
     environment: env,
   });
   const own = withPlaceOfError(config, () => read(environment));
@@ -66,7 +66,7 @@ export function readSettings(environment: string | undefined, config: string = w
         return [];
       }
     });
-  const bound = Object.keys({ ...own.vars, ...wrangler.unstable_convertConfigBindingsToStartWorkerBindings(own) });
+  const bound = Object.keys({ ...own.vars, ...convertConfigToBindings(own, { usePreviewIds: true }) });
   return {
     ...own,
     others,
@@ -110,7 +110,11 @@ function withPlaceOfError<Read>(file: string, read: () => Read): Read {
   }
 }
 
-function buildSettings(read: Unstable_Config, folder: string, setsNodeEnv: boolean): BuildSettings | undefined {
+function buildSettings(
+  read: ReturnType<typeof readConfig>,
+  folder: string,
+  setsNodeEnv: boolean,
+): BuildSettings | undefined {
   const { rules, alias, define, jsx_factory: jsxFactory, jsx_fragment: jsxFragment } = read;
   // wrangler gives this path from the current folder, which need not be that of its file.
   const tsconfig = read.tsconfig && resolve(read.tsconfig);

@@ -7,9 +7,9 @@ import { dirname, join } from "node:path";
 import { devSecrets, hasOnlyOwnSecrets } from "../../local/prepare/dev-vars.node.ts";
 import { shown } from "../../package/locations.node.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
+import { dotenvFiles, readDotenv } from "./dotenv.node.ts";
 import { wrangler } from "./library.node.ts";
 import { selectedSettings } from "./read-settings.node.ts";
-import { dotenvFiles, readDotenv } from "./wrangler-variables.node.ts";
 
 /** Adds the secrets to this process's environment, and returns further options for wrangler. `option`: its `--env`. */
 export async function secretsForDev(option: string | undefined, say: (text: string) => void): Promise<string[]> {

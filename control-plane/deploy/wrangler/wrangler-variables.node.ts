@@ -4,9 +4,13 @@
 // `--env NAME`. Meridian always names the configuration, so wrangler follows no redirect to another one.
 // No message contains a value, except the environment's name.
 
-import { join } from "node:path";
+import { normalizeProxyVariables } from "../../client/proxy.node.ts";
 import { PROJECT } from "../../package/locations.node.ts";
-import { wrangler } from "./library.node.ts";
+import { dotenvFiles, readDotenv, type Variables } from "./dotenv.node.ts";
+
+// Every command that acts on an account imports this file. Its own connections use the proxy that wrangler would, and
+// an unusable one must stop it before it changes anything.
+normalizeProxyVariables();
 
 /** The variables that select the login, the account, the API and the Worker, and the place of wrangler's records. */
 const SELECTING = [
@@ -24,8 +28,6 @@ const SELECTING = [
   "WRANGLER_OUTPUT_FILE_PATH",
 ];
 
-type Variables = Readonly<Record<string, string>>;
-
 /** The environment and the variables that wrangler would use. */
 export interface Selection {
   /** The selected environment; undefined for the main one. */
@@ -36,25 +38,6 @@ export interface Selection {
   readonly variables: Variables;
   /** The variables whose values differ between selecting the environment by `CLOUDFLARE_ENV` and by `--env`. */
   readonly ambiguous: readonly string[];
-}
-
-/** The names of wrangler's `.env` files for `--env`. A later one overrides an earlier one. */
-export const dotenvFiles = (environment?: string): string[] =>
-  [".env", ...(environment ? [`.env.${environment}`] : [])].flatMap((name) => [name, `${name}.local`]);
-
-/** Reads the variables in these `.env` files. With `names`, it reads only those, and the process's own values win. */
-export function readDotenv(folder: string, files: readonly string[], names?: readonly string[]): Variables {
-  // Uses wrangler's `.env` reader, and meanwhile overrides two of its options that the user may have set for `wrangler
-  // dev`.
-  const own = process.env;
-  process.env = { ...own, CLOUDFLARE_LOAD_DEV_VARS_FROM_DOT_ENV: "true", CLOUDFLARE_INCLUDE_PROCESS_ENV: "false" };
-  try {
-    const only = names && { required: [...names] };
-    const found = wrangler.unstable_getVarsForDev(join(folder, "wrangler.toml"), [...files], {}, undefined, true, only);
-    return Object.fromEntries(Object.entries(found).map(([name, { value }]) => [name, `${value}`]));
-  } finally {
-    process.env = own;
-  }
 }
 
 /** Finds what wrangler would act on. `option`: the value of `--env`, which is empty for the main environment. */
