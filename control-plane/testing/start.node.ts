@@ -7,7 +7,7 @@ import { isRegionId, REGION_IDS } from "../../config/runtime/geo/regions.ts";
 import { printable } from "../../config/runtime/text/printable.ts";
 import type { Config, ConfigInput, Route } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
-import { bundleAndStop } from "../local/bundle/bundle.node.ts";
+import { bundleAndStop, TEST_ENTRY } from "../local/bundle/bundle.node.ts";
 import type { Cluster } from "../local/cluster.node.ts";
 import type { LaunchEvent } from "../local/events.ts";
 import { bindingsOf, type LaunchOptions, launchRun } from "../local/launcher.node.ts";
@@ -16,7 +16,6 @@ import { DEFAULT_CONFIG, invalidFile, loadConfiguration, ownOrExample } from "..
 import { PortInUse } from "../local/prepare/free-ports.node.ts";
 import type { PortPlan } from "../local/prepare/ports.ts";
 import { StateFolder } from "../local/state/state-folder.node.ts";
-import { moduleFile } from "../package/locations.node.ts";
 import type { Control, RunOptions, Started } from "./messages.ts";
 import { claimPorts } from "./port-block.node.ts";
 
@@ -61,7 +60,7 @@ export async function startForTests(options: RunOptions, stateFolder: string, st
     stateFolder,
     distances: "none",
     schemes: "claimed",
-    workerEntry: moduleFile("edge/local/no-timeouts.worker.ts"),
+    workerEntry: TEST_ENTRY,
     waits: "endless",
     bundle: bundleAndStop,
     onEvent: report,

@@ -4,7 +4,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { publint } from "publint";
-import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from "vitest";
 import { createExampleOrigin } from "../../origin/example/server.node.ts";
 import { Shop } from "../../origin/example/shop.node.ts";
 import { freeFrontDoor } from "../fixtures/free-ports.node.ts";
@@ -104,6 +104,47 @@ describe("the tarball, installed in an empty folder without install scripts", ()
     await expectFourJobs(project, "wrangler.toml");
     const names = ".meridian meridian.config.ts node_modules package-lock.json package.json wrangler.toml";
     expect(readdirSync(project.folder).sort().join(" ")).toBe(names);
+  });
+
+  test("loads wrangler in one process of a dry run, also with a .env", async () => {
+    project.write(".env", "SITE_NAME=tea\n");
+    project.write(
+      "count.cjs",
+      `process.on("exit", () => {
+        if (Object.keys(require.cache).some((file) => /wrangler-dist.cli.js$/.test(file)))
+          require("node:fs").appendFileSync(__dirname + "/loads", "wrangler\\n");
+      });`,
+    );
+    project.variables = { NODE_OPTIONS: `--require ${JSON.stringify(join(project.folder, "count.cjs"))}` };
+    onTestFinished(() => {
+      project.variables = {};
+      for (const name of [".env", "count.cjs", "loads"]) rmSync(join(project.folder, name), { force: true });
+    });
+    await dryRun(project, "wrangler.toml");
+    expect(project.read("loads")).toBe("wrangler\n");
+  });
+
+  test("starts meridian/test without the bundler", async () => {
+    project.write(
+      "start.mjs",
+      `import { startCdn } from "meridian/test";
+      const config = { origins: { site: { url: "${SITE}" } }, regions: { weur: {} }, routes: [{ name: "all", origin: "site" }] };
+      const cdn = await startCdn({ config });
+      console.log((await cdn.fetch("/products/7")).status);
+      await cdn.stop();`,
+    );
+    // This program ends at once, so any build would fail.
+    expect(await project.run("env ESBUILD_BINARY_PATH=/usr/bin/false node start.mjs")).toBe("200\n");
+  });
+
+  test("bundles own code that appears while it runs, and serves without it when it is deleted", async () => {
+    await project.serving(UP, async () => {
+      await expect.poll(() => isHit(PAGE)).toBe(true);
+      project.write("meridian.worker.ts", 'export default { fetch: () => new Response("mine") };');
+      await expect.poll(() => textOf(PAGE), { timeout: 60_000 }).toBe("mine");
+      rmSync(join(project.folder, "meridian.worker.ts"));
+      await expect.poll(() => textOf(PAGE), { timeout: 60_000 }).toMatch(/^<!doctype html>/i);
+    });
   });
 
   test("names documents and commands that exist there", async () => {
