@@ -25,7 +25,9 @@ export function existingTemporaryAccount(): TemporaryAccount | undefined {
   const file = join(getGlobalConfigPath(), "wrangler-temporary-account.toml");
   const stored = existsSync(file) ? storedShape.safeParse(parseTOML(readTextLeniently(file), file)).data : undefined;
   if (stored === undefined || stored.account.expiresAt.getTime() <= Date.now()) return undefined;
-  const call = callerOf(apiAddress({}), { authorization: `Bearer ${stored.account.apiToken}` });
+  const address = apiAddress({});
+  const credentials = { authorization: `Bearer ${stored.account.apiToken}` };
+  const call = address.kind === "failed" ? async () => address : callerOf(address.value, credentials);
   return { id: stored.account.id, call, claimUrl: stored.claim.url };
 }
 
