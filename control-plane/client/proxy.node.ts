@@ -2,7 +2,6 @@
 // cannot reach it, and must not see its admin token. Only a local run is on loopback or speaks plain HTTP.
 // It also rewrites the variables for wrangler. It uses no package, because the standalone relay and the GitHub Action have none.
 
-import http from "node:http";
 import { isLoopback } from "../../config/runtime/url/loopback.ts";
 
 /**
@@ -69,6 +68,8 @@ function addressIn(variable: string, env: NodeJS.ProcessEnv): string {
  * Before 24.14, Node cannot do that, and connects directly.
  */
 export function proxyGlobalFetch(api: string): string | undefined {
+  // An `import` of `node:http` would load Node's copy of undici in every command. Old Nodes lack `getBuiltinModule`.
+  const http: object = process.getBuiltinModule?.("node:http") ?? {};
   const { setGlobalProxyFromEnv } = http as { setGlobalProxyFromEnv?: (env: NodeJS.ProcessEnv) => unknown };
   if (setGlobalProxyFromEnv === undefined) return undefined;
   const proxy = proxyFor(api);

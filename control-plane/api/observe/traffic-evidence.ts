@@ -1,7 +1,6 @@
 // Converts the meters' tops into the advisor's evidence about visitors' requests. In a full list, a new name replaces a
 // rare one and inherits its count (config/runtime/metrics/tops.ts).
 
-import { HAZARD_KINDS, type Hazard } from "../../../config/runtime/metrics/hazard.ts";
 import { MASK } from "../../../config/runtime/metrics/masked-url.ts";
 import {
   hitsOf,
@@ -16,6 +15,7 @@ import type { Route } from "../../../config/schema/schema.ts";
 import type { Evidence } from "../../../edge/advice/evidence.ts";
 import { savesAt } from "../../../edge/advice/saves.ts";
 import { changingCookies, costlyCookies } from "./costly-cookies.ts";
+import { hazardsIn } from "./top.ts";
 
 /** How many of the most frequent misses the advisor replays. */
 const TRIED_MISSES = 256;
@@ -52,9 +52,3 @@ export function trafficEvidence(
   const announces = saves.some(({ kind }) => kind === "announced");
   return { routes, misses, requests, hitUrls, hazards: hazardsIn(tops), isPurged: isPurged || announces, traffic };
 }
-
-/** Lists the URLs that may be unsafe to cache, because visitors have written data or were refused there. */
-export const hazardsIn = ({ writes = {}, refusals = {} }: Tops): Hazard[] =>
-  [...Object.entries(writes), ...Object.entries(refusals)].flatMap(([url, { causes }]) =>
-    HAZARD_KINDS.filter((kind) => kind in causes).map((kind) => ({ kind, url })),
-  );

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { halveTops } from "../../../config/runtime/metrics/tops.ts";
-import { hazardsIn } from "../../../control-plane/api/observe/traffic-evidence.ts";
+import { hazardsIn } from "../../../control-plane/api/observe/top.ts";
 import { adviseOnProbes } from "../../../edge/advice/probes.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
 import { adviceOn, followed, printed, topsOf, withheldOn } from "./owner.ts";
