@@ -29,10 +29,15 @@ export class PatternIndex<Owner> {
   readonly #owners = new Map<string, Owner>();
   /** The lengths of the wildcard patterns, without their `*`. */
   readonly #lengths = new Set<number>();
+  /** The same lengths, apart for patterns like `/a/*` and like `*.jpg`. */
+  readonly #beginnings = new Set<number>();
+  readonly #endings = new Set<number>();
 
   add(pattern: string, owner: Owner): void {
     if (!this.#owners.has(pattern)) this.#owners.set(pattern, owner);
     if (pattern.includes("*")) this.#lengths.add(pattern.length - 1);
+    if (pattern.endsWith("*")) this.#beginnings.add(pattern.length - 1);
+    else if (pattern.startsWith("*")) this.#endings.add(pattern.length - 1);
   }
 
   has(pattern: string): boolean {
@@ -55,6 +60,16 @@ export class PatternIndex<Owner> {
     return [...wider, pattern]
       .filter((one) => this.#owners.has(one) && patternCovers(one, pattern))
       .map((one) => this.#owners.get(one) as Owner);
+  }
+
+  /** Finds the patterns that match a host or path, in which `*` is a plain character, and returns their values. */
+  allMatching(text: string): Owner[] {
+    const found = [this.#owners.get(text)];
+    for (const length of this.#beginnings)
+      if (length <= text.length) found.push(this.#owners.get(`${text.slice(0, length)}*`));
+    for (const length of this.#endings)
+      if (length < text.length) found.push(this.#owners.get(`*${text.slice(-length)}`));
+    return found.filter((owner) => owner !== undefined);
   }
 }
 

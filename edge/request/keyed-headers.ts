@@ -12,7 +12,7 @@ import {
 import type { HeadersList } from "../http/headers-list.ts";
 import { candidateNames, normalizeSelecting } from "../http/vary.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { commonRoleOf, cookiesIn, cookiesOf } from "./cookies.ts";
+import { commonRoleOf, cookiesOf } from "./cookies.ts";
 import { namesFile } from "./static-files.ts";
 
 /**
@@ -83,10 +83,6 @@ export function withoutCredentials(sent: HeadersList, route: Route, url: string)
   if (cookies.length > 0) headers.set("cookie", cookies.join("; "));
   return headers;
 }
-
-/** The value of a cookie: the first of its name, undefined if there is none. */
-export const cookieValue = (headers: HeadersList, name: string): string | undefined =>
-  cookiesIn(headers.all("cookie")).find((cookie) => cookie.name === name)?.value;
 
 /** The request's cookies as one line. HTTP/2 may split them, and "; " joins them again (RFC 9113 section 8.2.3). */
 export const wholeCookieHeader = (headers: HeadersList): string => headers.all("cookie").join("; ");

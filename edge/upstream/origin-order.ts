@@ -7,7 +7,7 @@
 import { clientNetwork } from "../../config/runtime/geo/ip-network.ts";
 import { hash32 } from "../../config/runtime/hash.ts";
 import type { Config, Origin } from "../../config/schema/schema.ts";
-import { cookieValue } from "../request/keyed-headers.ts";
+import { cookieValue } from "../request/cookies.ts";
 import type { UpstreamRequest } from "../tier/tier.ts";
 
 /** The names of the origins for a request with this key. `name`: the route's origin, which must be configured. */

@@ -209,7 +209,7 @@ test("no verdict is milder than that of a set that never folds, despite gaps, re
     }
     rule = chance.pick(KEY_RULES);
     for (const set of sets) {
-      set.respell();
+      set.addSpelling(rule);
       const exact = new PurgeSet(rule);
       for (const event of events) if (covers(set.vector, event.dot)) exact.apply(event);
       for (const keyed of urls.flatMap(rule)) {
