@@ -9,7 +9,7 @@ import { EXAMPLES } from "../examples.ts";
 import { missPathsSchema } from "../observe/miss-paths-schema.ts";
 
 /** The maximum number of URLs that one preview compares under two configuration versions. */
-const PREVIEW_URLS = 200;
+export const PREVIEW_URLS = 200;
 
 const region = z.enum(REGION_IDS);
 const instant = z.iso.datetime();
