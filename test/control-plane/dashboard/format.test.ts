@@ -5,6 +5,7 @@ import { describe, expect, it } from "vitest";
 import { formatPlural } from "../../../config/runtime/text/wording.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import {
+  exactCount,
   formatAgo,
   formatBytes,
   formatCount,
@@ -100,4 +101,13 @@ describe("plurals", () => {
     expect([0, 1, 2].map((count) => formatPlural(count, "region"))).toEqual(["0 regions", "1 region", "2 regions"]);
     expect(formatPlural(2, "entry", "entries")).toBe("2 entries");
   });
+});
+
+it.each([
+  [undefined, undefined],
+  [999, undefined],
+  [1000, "1,000"],
+  [1_234_567, "1,234,567"],
+])("a count has an exact tooltip only if it is shown rounded: %s", (count, tooltip) => {
+  expect(exactCount(count)).toBe(tooltip);
 });

@@ -11,6 +11,7 @@ import {
   listWarnings,
   outcomeOf,
   type PurgeForm,
+  pathsNote,
   summaryOf,
 } from "../../../control-plane/dashboard/purge-form.ts";
 
@@ -136,4 +137,21 @@ describe("errors", () => {
 it("names what a pasted table has that will not be purged", () => {
   const text = { ...EMPTY_FORM.text, urls: "url,image\nhttps://h/a,img/a.jpg" };
   expect(listWarnings(form({ text }))).toEqual([expect.stringMatching(/^In the URLs, line 2, column "image"/)]);
+});
+
+describe("a path", () => {
+  const site = "https://shop.example";
+
+  it("is completed with the site, which the form names", () => {
+    const filled = form({ site, text: { ...text, urls: "/tea", prefixes: "/blog" } });
+    expect(bodyOf(filled)).toEqual({ urls: [`${site}/tea`], prefixes: [`${site}/blog`] });
+    expect(pathsNote(filled)).toBe(`Paths are purged on ${site}.`);
+    expect(pathsNote(form({ site, text: { ...text, urls: "https://other.example/tea" } }))).toBeUndefined();
+  });
+
+  it("is refused while no site is known", () => {
+    const filled = form({ text: { ...text, urls: "/tea" } });
+    expect(bodyOf(filled)).toBeUndefined();
+    expect(JSON.stringify(listProblem(filled))).toContain("write the whole URL");
+  });
 });
