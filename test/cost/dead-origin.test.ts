@@ -1,10 +1,7 @@
-// A quiet site's dead origin stays reported when the platform moves its meter to another isolate.
+// A quiet site's dead origin stays reported when its meter gets a new isolate, as at a deployment.
 
-import { afterEach, expect, test, vi } from "vitest";
-import * as nodeInfo from "../../config/rpc/node-info.worker.ts";
+import { expect, test } from "vitest";
 import { page, WholeSite } from "./whole-site.node.ts";
-
-afterEach(() => vi.restoreAllMocks());
 
 test("a dead origin is reported after its meter has restarted, until it responds", async () => {
   let isDown = false;
@@ -13,18 +10,17 @@ test("a dead origin is reported after its meter has restarted, until it responds
     return page();
   };
   const site = await WholeSite.start({ world: "one", respond });
-  const restart = (isolate: string) => vi.spyOn(nodeInfo, "isolateName").mockReturnValue(isolate);
   const stats = () => site.text("/v1/stats");
 
   isDown = true;
   for (const path of ["/a", "/b", "/c"]) await site.get(path);
   await site.pass(3_600_000);
-  restart("second");
+  site.platform.deploy(site.platform.parts.config);
   expect(await stats()).toContain("failedSecondsAgo");
 
   isDown = false;
   await site.get("/a");
   await site.pass(120_000);
-  restart("third");
+  site.platform.deploy(site.platform.parts.config);
   expect(await stats()).not.toContain("failedSecondsAgo");
 });
