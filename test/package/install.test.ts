@@ -138,7 +138,8 @@ describe("the tarball, installed in an empty folder without install scripts", ()
   });
 
   test("bundles own code that appears while it runs, and serves without it when it is deleted", async () => {
-    await project.serving(UP, async () => {
+    onTestFinished(() => rmSync(join(project.folder, "meridian.worker.ts"), { force: true }));
+    await project.serving(`${UP} --watch`, async () => {
       await expect.poll(() => isHit(PAGE)).toBe(true);
       project.write("meridian.worker.ts", 'export default { fetch: () => new Response("mine") };');
       await expect.poll(() => textOf(PAGE), { timeout: 60_000 }).toBe("mine");
