@@ -8,7 +8,6 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
 import { bundleDashboard } from "../dashboard/build.node.ts";
-import type * as Bundle from "../local/bundle/bundle.node.ts";
 import { BUILT_DASHBOARD, packageFile } from "./locations.node.ts";
 
 rmSync(packageFile("dist/package"), { recursive: true, force: true });
@@ -20,7 +19,7 @@ writeFileSync(BUILT_DASHBOARD, await bundleDashboard());
 
 // The compiled bundler builds the scripts, so they are what the installed package would build itself.
 const compiledBundler = pathToFileURL(packageFile("dist/package/control-plane/local/bundle/bundle.node.js"));
-const { bundleWorker, PREBUILT_SCRIPTS }: typeof Bundle = await import(compiledBundler.href);
+const { bundleWorker, PREBUILT_SCRIPTS } = await import(compiledBundler.href);
 for (const [entry, file] of PREBUILT_SCRIPTS) {
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, await bundleWorker(entry));
