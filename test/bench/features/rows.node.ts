@@ -152,12 +152,22 @@ const tail: Work = async (bench, size) => {
 
 const relay: Work = async (bench, size) => {
   const address = `127.0.0.1:${bench.ports.frontDoor + 31}`;
-  const server = await bench.serve(`relay --listen ${address} --site ${bench.cdn} --state relay`, new RegExp(address));
-  const purge = async (): Promise<void> => {
-    const response = await fetch(`http://${address}/${newName()}`, { method: "PURGE" });
+  const server = await bench.serve(
+    `relay --listen ${address} --site ${bench.cdn} --state relay --json`,
+    new RegExp(address),
+  );
+  const names = list(size, newName);
+  const purge = async (index: number): Promise<void> => {
+    const response = await fetch(`http://${address}/${names[index]}`, { method: "PURGE" });
     assert.equal(response.status, 200, await response.text());
   };
-  const cost = await bench.measure(() => repeat(size, purge));
+  const cost = await bench.measure(async () => {
+    await repeat(size, purge);
+    // The relay responds before it has purged. Only a receipt has a whole URL in quotes.
+    const isDone = (): boolean => names.every((name) => server.output().includes(`/${name}"`));
+    await server.until(() => isDone() || server.output().includes('"failed"'));
+    assert.doesNotMatch(server.output(), /"failed"/);
+  });
   await bench.stop(server);
   return cost;
 };
