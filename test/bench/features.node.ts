@@ -9,7 +9,7 @@ import { readOptions } from "./options.node.ts";
 
 const HELP = `Usage: npm run bench -- features [ROW...] [--installation FOLDER]
 
-  ROW             only the rows whose group or name begins with this (default: all)
+  ROW             only the rows that begin with this, with or without their group: video, purge, "API: purge"
   --installation  a folder in which the package is installed (default: pack and install this checkout)
 
 It needs Linux, bash and GNU time. PORT moves the ports. The rows:
@@ -18,7 +18,7 @@ ${ROWS.map(({ group, name }) => `  ${group}: ${name}`).join("\n")}`;
 const { rows, installation } = readOptions(HELP, () => {
   const { values, positionals } = parseArgs({ options: { installation: { type: "string" } }, allowPositionals: true });
   const selected = positionals.flatMap((word) => {
-    const found = ROWS.filter(({ group, name }) => group.startsWith(word) || name.startsWith(word));
+    const found = ROWS.filter(({ group, name }) => `${group}: ${name}`.startsWith(word) || name.startsWith(word));
     if (found.length === 0) throw new Error(`There is no row ${word}.`);
     return found;
   });
