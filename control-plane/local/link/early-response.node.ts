@@ -1,6 +1,7 @@
 // Prevents the loss of a response that arrives before the end of its upload, such as a 413. A server that closes a
 // connection with unread bytes resets it, and a sender that gives up at its first failed write never reads the response
-// (RFC 9112 sections 9.5, 9.6). So senders read on, and servers close in stages.
+// (RFC 9112 sections 9.5, 9.6). So senders read on, and servers close in stages. On Windows a reset also discards a
+// response that has arrived but is unread, so reading on cannot always save it there.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
