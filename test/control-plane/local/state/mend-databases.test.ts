@@ -47,6 +47,12 @@ describe("of damaged databases", () => {
     expect(isDiskError(code)).toBe(isDisk);
   });
 
+  test("a refusal names the log's folder in a path with backslashes too", () => {
+    const file = String.raw`C:\s\weur\do\meridian-Hub\x.sqlite`;
+    const plan = planForDatabases([{ ...damage("weur", "hub-log"), file }], 0);
+    expect(plan.kind === "refuse" && plan.lines.join("\n")).toContain("meridian-Hub.damaged");
+  });
+
   test("a refusal names every log and the command that discards it", () => {
     const plan = planForDatabases([damage("weur", "hub-log"), damage("enam", "hub-log")], 1);
     if (plan.kind !== "refuse") throw new Error("not refused");
