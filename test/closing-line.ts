@@ -57,6 +57,7 @@ export default class ClosingLine implements Reporter {
       process.stdout.write(
         "Some tests need a browser (`npm run browser`) or Prometheus (`npm run observe -- --install`).\n",
       );
+      if (process.platform === "win32") process.stdout.write("Others need Unix. `--reporter verbose` lists why.\n");
     }
     process.stdout.write(`${closingLine(counts)}\n`);
   }

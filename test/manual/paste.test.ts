@@ -8,6 +8,7 @@ import { join } from "node:path";
 import type { Command } from "commander";
 import { expect, onTestFinished, test } from "vitest";
 import { buildProgram } from "../../control-plane/cli/program.node.ts";
+import { needs } from "../fixtures/systems.ts";
 import { readTree } from "../tidy/source-tree.ts";
 import { commandsOfHelp, commandsOfPage, commandsOfSource, pasteProblems } from "./paste-rules.ts";
 
@@ -72,8 +73,9 @@ function callsIn(shell: "zsh" | "bash", commands: readonly string[]): string[] {
   return readFileSync(join(folder, "calls"), "utf8").split("\n").sort();
 }
 
-// Skipped where zsh is not installed.
-test.skipIf(pathOf("zsh") === "")("zsh and bash pass the same arguments to each program", () => {
+test("zsh and bash pass the same arguments to each program", (context) => {
+  needs("sh", context);
+  context.skip(pathOf("zsh") === "", "needs zsh, which is not installed");
   // A path would start a real program.
   const commands = [...new Set([...ofPages, ...ofHelp])].filter(
     (command) => !/^\S*\/\S*(?<!=\S*)(?: |$)/.test(command),

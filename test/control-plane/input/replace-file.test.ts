@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { replaceFile } from "../../../control-plane/input/replace-file.node.ts";
+import { needs } from "../../fixtures/systems.ts";
 
 let folder: string;
 let file: string;
@@ -23,7 +24,8 @@ function inShell(script: string, path: string, content: string) {
   return spawnSync("bash", ["-c", script, "bash", ...words], { encoding: "utf8" });
 }
 
-test.each([0o600, 0o664, 0o755])("a file keeps the mode %d, and no other file remains", (mode) => {
+test.for([0o600, 0o664, 0o755])("a file keeps the mode %d, and no other file remains", (mode, context) => {
+  needs("file modes", context);
   fs.writeFileSync(file, "old");
   fs.chmodSync(file, mode);
   replaceFile(file, "new");
@@ -37,7 +39,8 @@ test("a new file gets the mode of any other new file", () => {
   expect(fs.statSync(file).mode).toBe(fs.statSync(join(folder, "other")).mode);
 });
 
-test.each(["exists", "is missing"])("symbolic links stay links if their target %s", (state) => {
+test.for(["exists", "is missing"])("symbolic links stay links if their target %s", (state, context) => {
+  needs("symbolic links", context);
   if (state === "exists") fs.writeFileSync(file, "old");
   fs.mkdirSync(join(folder, "a/b"), { recursive: true });
   fs.symlinkSync("a/b", join(folder, "short"));
@@ -55,13 +58,15 @@ test("a hard link gets the new content too", () => {
   expect(fs.readFileSync(join(folder, "link"), "utf8")).toBe("new");
 });
 
-test("a write that fails halfway leaves the old content, and no other file", () => {
+test("a write that fails halfway leaves the old content, and no other file", (context) => {
+  needs("sh", context);
   fs.writeFileSync(file, "old");
   expect(inShell('ulimit -f 1; "$@"', file, "x".repeat(5_000)).stderr).toContain("EFBIG");
   expect([fs.readFileSync(file, "utf8"), fs.readdirSync(folder)]).toEqual(["old", ["file"]]);
 });
 
-test("standard output is written to", () => {
+test("standard output is written to", (context) => {
+  needs("sh", context);
   expect(inShell('"$@" | cat', "/dev/stdout", "new").stdout).toBe("new");
 });
 

@@ -3,11 +3,13 @@
 import { execFileSync } from "node:child_process";
 import { expect, it } from "vitest";
 import { setVariables, unsetVariables } from "../../../control-plane/input/shell-variables.node.ts";
+import { needs } from "../../fixtures/systems.ts";
 
 const MAC = { platform: "darwin", env: {} } as const;
 const WINDOWS = { platform: "win32", env: {} } as const;
 
-it("bash sets and removes variables by the printed lines", () => {
+it("bash sets and removes variables by the printed lines", (context) => {
+  needs("sh", context);
   const lines = [...setVariables({ A: "it's $a & b", B: "b" }, MAC), ...unsetVariables(["B"], MAC), 'echo "$A|$B"'];
   expect(execFileSync("bash", ["-c", lines.join("\n")], { encoding: "utf8" })).toBe("it's $a & b|\n");
 });

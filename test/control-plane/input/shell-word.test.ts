@@ -3,10 +3,12 @@
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { shellWord } from "../../../control-plane/input/shell-word.ts";
+import { needs } from "../../fixtures/systems.ts";
 
-test.each(["/a b/before.json", "https://shop.example/?a=b&c=d", "it's $HOME", "*", "~", "", "a\\b"])(
+test.for(["/a b/before.json", "https://shop.example/?a=b&c=d", "it's $HOME", "*", "~", "", "a\\b"])(
   "a shell reads %j as one word, unchanged",
-  (text) => {
+  (text, context) => {
+    needs("sh", context);
     expect(execFileSync("sh", ["-c", `printf %s ${shellWord(text)}`], { encoding: "utf8" })).toBe(text);
   },
 );

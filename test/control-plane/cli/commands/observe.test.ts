@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { register } from "../../../../control-plane/cli/commands/observe.node.ts";
+import { needs } from "../../../fixtures/systems.ts";
 import { runCommand } from "../run-command.ts";
 
 /**
@@ -43,7 +44,8 @@ const seenBy = async (program: string) =>
     readonly env: Readonly<Record<string, string>>;
   };
 
-test("Prometheus and Grafana get the deployment, the rules and the dashboard, and stop with the command", async () => {
+test("Prometheus and Grafana get the deployment, the rules and the dashboard, and stop with the command", async (context) => {
+  needs("executable scripts", context);
   await writeFile(join(folder, "secret"), "mrd_a\n");
   let interrupt = (): void => undefined;
   const args = ["observe", "--api", "https://control.example.com", "--token-file", "secret"];

@@ -8,6 +8,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { RunRecord } from "../../../../control-plane/local/state/state-files.ts";
 import { StateFolder } from "../../../../control-plane/local/state/state-folder.node.ts";
 import { isRunning } from "../../../../control-plane/local/supervision/processes.node.ts";
+import { needs } from "../../../fixtures/systems.ts";
 
 let path: string;
 let folder: StateFolder;
@@ -90,7 +91,8 @@ describe("run.json", () => {
     },
   );
 
-  test("of a run whose pid was reused does not count as an active run", async () => {
+  test("of a run whose pid was reused does not count as an active run", async (context) => {
+    needs("ps", context);
     const run: RunRecord = {
       v: 1,
       // The process that runs this file's workers: a Node program, but not a launcher.
