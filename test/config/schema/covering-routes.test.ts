@@ -10,7 +10,7 @@ type Match = Route["match"];
 
 const someOf = (...items: string[]) => fc.subarray(items, { minLength: 1, maxLength: 2 });
 
-test("the index finds the same first covering route as a comparison of all pairs", () => {
+test("the index finds the same first covering route as a comparison of all pairs", async () => {
   const match = fc.record(
     {
       paths: someOf("/*", "/a", "/a/*", "/a/b/*", "/a/b.jpg", "*.jpg", "*.tiny.jpg", "/b/*"),
@@ -20,7 +20,7 @@ test("the index finds the same first covering route as a comparison of all pairs
     },
     { requiredKeys: [] },
   ) as unknown as fc.Arbitrary<Match>;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(match), (matches) => {
       const byPairs = matches.map((narrow, position) =>
         matches
