@@ -106,7 +106,7 @@ test("its types are those of the API's schemas, and need no others", async () =>
   writeFileSync(join(folder, "program.ts"), program);
   const compilerOptions = {
     ...{ strict: true, noEmit: true, target: "es2022", lib: ["es2024", "dom"], types: [] },
-    ...{ module: "nodenext", allowImportingTsExtensions: true, skipLibCheck: true },
+    ...{ module: "nodenext", allowImportingTsExtensions: true, skipLibCheck: false },
   };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions, files: ["program.ts"] }));
   const { stdout } = await run(`${ROOT}node_modules/.bin/tsc`, ["-p", "."], { cwd: folder, env: environment }).catch(
