@@ -19,6 +19,15 @@ test.each([
   expect(await account.call(path, z.unknown())).toMatchObject({ detail: expect.stringContaining(permission) });
 });
 
+test.each([
+  ["/accounts/1/workers/workers/cdn?force=true", "Workers, Admin"],
+  ["/accounts/1/workers/domains/1", "Workers, Editor"],
+])("a refused deletion of %s names the role that may do it", async (path, role) => {
+  const { cloud, account } = await servedAccount();
+  cloud.forbidden = /./;
+  expect(await account.call(path, z.unknown(), "DELETE")).toMatchObject({ detail: expect.stringContaining(role) });
+});
+
 test("another failure names no permission", async () => {
   const { account } = await servedAccount();
   const result = await account.call(`/accounts/${account.id}/workers/scripts/missing/secrets`, z.unknown());
