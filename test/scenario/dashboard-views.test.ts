@@ -111,6 +111,19 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     );
   }
 
+  it("mark what is chosen, and keep their dots, in forced colours", async () => {
+    await open();
+    await page.emulateMedia({ forcedColors: "active" });
+    onTestFinished(() => page.emulateMedia({ forcedColors: "none" }));
+    await show("purges");
+    const underlined = `[...document.querySelectorAll("nav a, .tabs label")]
+      .filter((one) => getComputedStyle(one).textDecorationLine === "underline").map((one) => one.innerText.trim())`;
+    expect(await page.evaluate(underlined)).toEqual(["Purges", "URLs"]);
+    const background = (selector: string) =>
+      page.evaluate(`getComputedStyle(document.querySelector("${selector}")).backgroundColor`);
+    expect(await background(".dot")).not.toBe(await background("body"));
+  });
+
   it.each(SCREENS)("fit %s, and people can use them with any device", async (name, width, schemes) => {
     await open(width);
     await page.evaluate(AXE);
