@@ -5,6 +5,7 @@ import { Command, Help, type Option } from "commander";
 import { packageFile } from "../package/locations.node.ts";
 import { COMMAND_GROUPS, type ListedCommand } from "./command-list.node.ts";
 import { hintFor } from "./guesses.ts";
+import { refuseRewrittenPaths } from "./rewritten-paths.node.ts";
 import { write } from "./terminal.node.ts";
 import { columnsOf, joinSentences } from "./text/wrap.node.ts";
 
@@ -47,6 +48,7 @@ export async function buildProgram(words?: readonly string[]): Promise<Command> 
     });
     if (isTerminal) command.configureHelp({ ...command.configureHelp(), ...TERMINAL_HELP });
     keepRepeatedOptions(command);
+    refuseRewrittenPaths(command);
     if (isBothCommandAndGroup(command)) command.allowExcessArguments();
     command.commands.forEach(prepare);
   };

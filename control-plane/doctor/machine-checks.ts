@@ -2,6 +2,7 @@
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Bytes } from "../../config/runtime/units.ts";
+import { portOwnerHint } from "../input/shell-word.ts";
 import { regionsThatFit } from "../local/prepare/region-count.ts";
 import { type CheckResult, ok, problem, warning } from "./check-result.ts";
 
@@ -70,7 +71,7 @@ function checkPorts({ takenPorts = [], frontDoor }: MachineInfo): CheckResult {
   return warning(
     "ports",
     `used by other programs: ${list}`,
-    `Stop the program that uses them (lsof -i :${takenPorts[0]?.port} shows it)${otherwise}`,
+    `Stop the program that uses them (${portOwnerHint(takenPorts[0]?.port)})${otherwise}`,
   );
 }
 

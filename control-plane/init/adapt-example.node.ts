@@ -4,7 +4,7 @@
 
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
-import { shellWord } from "../input/shell-word.ts";
+import { shellWord } from "../input/user-shell.node.ts";
 import { adviceOn } from "./advice.ts";
 import { siteFetcherOf } from "./look.node.ts";
 import { survey } from "./survey.ts";

@@ -9,7 +9,7 @@ import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import { READS_FORWARDED_HOST } from "../../config/schema/frameworks.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";
-import { shellWord } from "../input/shell-word.ts";
+import { wordFor } from "../input/shell-word.ts";
 import { hasForm, hasLogin } from "../site/page-info.ts";
 import { isFromZoneCache, isThroughCloudflare } from "../site/zone-signs.ts";
 import { namesOf } from "./naming.ts";
@@ -117,7 +117,7 @@ function originHeaderFor(survey: SiteSurvey, { framework }: Recognized): "host" 
 function loginWarnings({ start, door, loginHost }: SiteSurvey): readonly string[] {
   if (loginHost === undefined || [door, aliasOf(door)].includes(loginHost)) return [];
   return [
-    `better-auth has ${loginHost} as its address, for logins and for the links in its mails. To try it here, set its baseURL to http://${door}, and run: npx meridian init ${shellWord(start)} --force`,
+    `better-auth has ${loginHost} as its address, for logins and for the links in its mails. To try it here, set its baseURL to http://${door}, and run: npx meridian init ${wordFor(start)} --force`,
   ];
 }
 
@@ -163,7 +163,7 @@ function addressWarnings(survey: SiteSurvey, site: Recognized): string[] {
       `The site refuses requests with X-Forwarded-Host: ${door}. Add that host and the public name to the hosts that it allows (config.hosts in Rails, ALLOWED_HOSTS in Django).`,
     ];
   }
-  const remedy = `To try it here, set ${baseUrlSetting(site)} to http://${door}, and run: npx meridian init ${shellWord(start)} --force`;
+  const remedy = `To try it here, set ${baseUrlSetting(site)} to http://${door}, and run: npx meridian init ${wordFor(start)} --force`;
   const isFixed = naming === "fixed" || naming === "host";
   if (isFixed && namedIn === "links") {
     const [, port] = /^(?:localhost|127\.0\.0\.1):(\d+)$/.exec(host) ?? [];

@@ -2,13 +2,8 @@
 // Windows has neither `export` nor `unset`. It gets the forms of both PowerShell and cmd, because npx runs every
 // program through cmd, which hides the user's shell.
 
-import { shellWord } from "./shell-word.ts";
-
-/** The parts of `process` that reveal the user's kind of shell. */
-type Host = Pick<NodeJS.Process, "platform" | "env">;
-
-/** Git Bash and MSYS2 run on Windows, and set MSYSTEM. */
-const hasPosixShell = ({ platform, env }: Host): boolean => platform !== "win32" || Boolean(env.MSYSTEM);
+import { wordFor } from "./shell-word.ts";
+import { type Host, userShell } from "./user-shell.node.ts";
 
 const indent = (line: string): string => `  ${line}`;
 
@@ -18,7 +13,7 @@ const forWindows = (powerShell: readonly string[], cmd: readonly string[]): stri
 /** The lines that set these variables. The values must not contain `"` or `%`, which cmd cannot quote. */
 export function setVariables(variables: Readonly<Record<string, string>>, host: Host = process): string[] {
   const entries = Object.entries(variables);
-  if (hasPosixShell(host)) return entries.map(([name, value]) => indent(`export ${name}=${shellWord(value)}`));
+  if (userShell(host) === "posix") return entries.map(([name, value]) => indent(`export ${name}=${wordFor(value)}`));
   return forWindows(
     entries.map(([name, value]) => `$env:${name} = '${value.replaceAll("'", "''")}'`),
     entries.map(([name, value]) => `set "${name}=${value}"`),
@@ -26,7 +21,7 @@ export function setVariables(variables: Readonly<Record<string, string>>, host: 
 }
 
 export function unsetVariables(names: readonly string[], host: Host = process): string[] {
-  if (hasPosixShell(host)) return [indent(`unset ${names.join(" ")}`)];
+  if (userShell(host) === "posix") return [indent(`unset ${names.join(" ")}`)];
   return forWindows(
     names.map((name) => `$env:${name} = $null`),
     names.map((name) => `set "${name}="`),

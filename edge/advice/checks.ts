@@ -77,7 +77,7 @@ function doctorLine({ path, miss }: RoutedMiss): string {
   const safe = path
     .replaceAll(MASK, "ID")
     .replace(/[^\w/%.~+,:@=-]/g, (one) => `%${one.charCodeAt(0).toString(16).toUpperCase()}`);
-  return `npx meridian doctor --url ${miss.url.includes("?") ? `'${safe}?QUERY'` : safe}`;
+  return `npx meridian doctor --url ${miss.url.includes("?") ? `"${safe}?QUERY"` : safe}`;
 }
 
 function refusedFills(misses: Misses, { traffic }: Evidence): DraftAdvice {

@@ -48,7 +48,7 @@ export function referencePage({ info, paths, components }: ApiDocument): string 
 <header>
 <h1>${escaped(info.title)}</h1>
 <p>${prose(info.description)}</p>
-<p>Send a token as <code>Authorization: Bearer TOKEN</code>. <a href="/v1/openapi.json">OpenAPI document</a></p>
+<p>Send a token as <code>Authorization: Bearer TOKEN</code>. The examples are for bash. <a href="/v1/openapi.json">OpenAPI document</a></p>
 </header>
 <nav aria-label="Routes and types"><ul>
 ${routes.map(({ name, route }) => `<li><a href="#${idOf(name)}">${escaped(name)}</a> ${prose(route.summary)}</li>`).join("\n")}

@@ -4,7 +4,7 @@
 
 import { Argument, type Command, type Option } from "commander";
 import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
-import { quoted, shellWord } from "../../input/shell-word.ts";
+import { quoted, wordFor } from "../../input/shell-word.ts";
 import { installedFile } from "../../package/locations.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { verbatim } from "../text/wrap.node.ts";
@@ -12,11 +12,11 @@ import { verbatim } from "../text/wrap.node.ts";
 const ENTRY = installedFile("control-plane/cli/meridian.mjs");
 
 const START_UP_LINES = `  ~/.bashrc
-    source <(node ${shellWord(ENTRY)} completion bash)
+    source <(node ${wordFor(ENTRY)} completion bash)
   ~/.zshrc
-    source <(node ${shellWord(ENTRY)} completion zsh)
+    source <(node ${wordFor(ENTRY)} completion zsh)
   ~/.config/fish/config.fish
-    node ${shellWord(ENTRY)} completion fish | source`;
+    node ${wordFor(ENTRY)} completion fish | source`;
 
 /** Adds `completion`. It describes all commands of `program`, also those that are added later. */
 export function register(program: Command, terminal: Terminal = processTerminal()): void {

@@ -85,13 +85,13 @@ Examples:
       Start at another page.
   npx meridian doctor --url /api/teas --header "X-Requested-With: fetch"
       Check data that the origin sends only with a header.
-  MERIDIAN_COOKIE="sid=..." npx meridian doctor
-      Check also as a logged-in user.
+  npx meridian doctor --cookie "sid=..."
+      Check also as a logged-in user. The variable MERIDIAN_COOKIE keeps the cookie off the command line.
   npx meridian doctor --api http://control.localhost:8787
       Check wrangler dev.
   npx meridian doctor --api https://cdn-control.example.com
       Check a deployment. That needs a token with the admin scope.
-  npx meridian doctor --json | jq '.results[] | select(.severity != "ok")'
+  npx meridian doctor --json | jq ".results[].severity"
 
 Exit codes: 0 no problem, 1 a problem, 2 bad usage, 3 the page of --url or the cookie's login was not compared.
 Warnings do not affect it.`,

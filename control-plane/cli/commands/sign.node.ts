@@ -55,8 +55,8 @@ export function register(program: Command, terminal: Terminal = processTerminal(
     .option("--json", "print one JSON object: { url, cookie, expires }")
     .addHelpText(
       "after",
-      "\nExamples:\n  URL_KEY=... npx meridian sign https://shop.example/files/a.pdf --key 2026 --secret-name URL_KEY --expires 1h" +
-        "\n  URL_KEY=... npx meridian sign https://shop.example/films/7/index.m3u8 --key 2026 --secret-name URL_KEY --expires 4h --prefix",
+      "\nThe examples read the secret from the environment variable URL_KEY.\n\nExamples:\n  npx meridian sign https://shop.example/files/a.pdf --key 2026 --secret-name URL_KEY --expires 1h" +
+        "\n  npx meridian sign https://shop.example/films/7/index.m3u8 --key 2026 --secret-name URL_KEY --expires 4h --prefix",
     )
     .action((url: string, options: SignOptions, command: Command) => sign(url, options, command, terminal));
 }

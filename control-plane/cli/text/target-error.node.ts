@@ -4,7 +4,7 @@
 import { explainLimit } from "../../../config/runtime/platform/plan-limits.ts";
 import { isLoopback } from "../../../config/runtime/url/loopback.ts";
 import { challengeAdvice } from "../../client/cloudflare-challenge.ts";
-import { shellWord } from "../../input/shell-word.ts";
+import { shellWord } from "../../input/user-shell.node.ts";
 import type { ProbeFailure } from "../../latency/summary.ts";
 import { EXIT, type ExitCode } from "../exit-codes.ts";
 

@@ -6,6 +6,7 @@ import { BROWSER_ACCEPT, type Destination } from "../../../config/runtime/http/b
 import { explainLimit, hintsWithoutHits, limitOfResponse } from "../../../config/runtime/platform/plan-limits.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
 import { cacheStatusOf, missCauseOf } from "../../doctor/site/misses.ts";
+import { wordFor } from "../../input/shell-word.ts";
 import { linksOfPage } from "../../site/page-links.ts";
 import { type NoResponse, redirectTarget, type SeenResponse } from "../../site/response.ts";
 
@@ -26,6 +27,8 @@ const REDIRECTS = 3;
 const FILES = 3;
 
 export interface HitPorts {
+  /** The name of curl in the user's shell, if it has another. */
+  readonly curl?: string | undefined;
   readonly visit: (url: URL, headers: Readonly<Record<string, string>>) => Promise<SeenResponse | NoResponse>;
   readonly pause: (time: Millis) => Promise<void>;
 }
@@ -61,7 +64,9 @@ export async function reportHit(start: string, ports: HitPorts): Promise<string[
   }
   if (!("status" in page)) return [`${url.href} gave no hit: ${page.clause}.`];
   if (page.headers["meridian-error"] === "password-needed")
-    return [`${url.href} asks for its password. To see a hit, run this three times:  curl -si -u team ${url.href}`];
+    return [
+      `${url.href} asks for its password. To see a hit, run this three times:  ${ports.curl ?? "curl"} -si -u team ${wordFor(url.href)}`,
+    ];
   const limit = limitOfResponse(page);
   if (limit !== undefined) return [`${url.href} gave no hit: ${explainLimit(limit)}.`];
   if (page.status !== 200) return [`${url.href} gave no hit: it responds with ${page.status}.`];

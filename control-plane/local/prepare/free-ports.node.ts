@@ -4,13 +4,14 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { portOwnerHint } from "../../input/shell-word.ts";
 
 export class PortInUse extends Error {
   readonly port: number;
 
   constructor(port: number, purpose: string) {
     super(
-      `port ${port}, which the ${purpose} needs, is in use. Stop the program that uses it (lsof -i :${port} shows it), ` +
+      `port ${port}, which the ${purpose} needs, is in use. Stop the program that uses it (${portOwnerHint(port)}), ` +
         "or move all of Meridian's ports: npx meridian up --port 9787",
     );
     this.port = port;

@@ -34,7 +34,9 @@ async function run(words: readonly string[], respond: Responder): Promise<Comman
 
 const commandsIn = (hint: string): string[] => [...hint.matchAll(/npx meridian (.*)/g)].map(([, rest = ""]) => rest);
 const wordsOf = (command: string): string[] =>
-  (command.match(/(?:'[^']*'|\\.|\S)+/g) ?? []).map((word) => word.replace(/'([^']*)'|\\(.)/g, "$1$2"));
+  (command.match(/(?:'[^']*'|"[^"]*"|\\.|\S)+/g) ?? []).map((word) =>
+    word.replace(/'([^']*)'|"([^"]*)"|\\(.)/g, "$1$2$3"),
+  );
 
 const guesses = [COMMAND_GUESSES, OPTION_GUESSES].flatMap((table) =>
   Object.entries(table).flatMap(([parent, rows]) =>

@@ -7,6 +7,8 @@ import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
+import { moveCommand } from "../../../../control-plane/input/shell-word.ts";
+import { userShell } from "../../../../control-plane/input/user-shell.node.ts";
 import type { LaunchEvent } from "../../../../control-plane/local/events.ts";
 import {
   type DamagedDatabase,
@@ -57,9 +59,7 @@ describe("of damaged databases", () => {
     const plan = planForDatabases([damage("weur", "hub-log"), damage("enam", "hub-log")], 1);
     if (plan.kind !== "refuse") throw new Error("not refused");
     for (const region of ["weur", "enam"]) {
-      expect(plan.lines.join("\n")).toContain(
-        `mv '/s/${region}/do/meridian-Hub' '/s/${region}/do/meridian-Hub.damaged'`,
-      );
+      expect(plan.lines.join("\n")).toContain(`mv /s/${region}/do/meridian-Hub /s/${region}/do/meridian-Hub.damaged`);
     }
   });
 });
@@ -175,7 +175,7 @@ describe("a start", () => {
       const folder = join(path, "state", "weur", name).replace(/\/$/, "");
       await becomesFile(folder);
       await expect(mend("weur")).rejects.toThrow(`${folder} (it is a file in place of a folder)`);
-      await expect(mend("weur")).rejects.toThrow(`mv '${folder}' '${folder}.damaged'`);
+      await expect(mend("weur")).rejects.toThrow(moveCommand(folder, `${folder}.damaged`, userShell()));
       expect(await readFile(folder, "utf8")).toBe("no folder");
       await mend("weur", "enam");
       expect(notices).toEqual([expect.stringContaining("copies the other hubs' events")]);

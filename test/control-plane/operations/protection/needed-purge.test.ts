@@ -88,7 +88,7 @@ test("the purge names the hosts that the route had, and quotes a wildcard for th
     { ...PERSONAL, ...on("a.example") },
     { ...LISTED, ...on("c.example") },
   ];
-  expect(await apply(history)).toContain("npx meridian purge --host a.example '*.b.example' --wait complete --api API");
+  expect(await apply(history)).toContain('npx meridian purge --host a.example "*.b.example" --wait complete --api API');
 });
 
 test("--json has the routes and the command", async () => {
