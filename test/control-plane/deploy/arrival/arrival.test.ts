@@ -153,7 +153,8 @@ test.each([
   ["http://proxy.test:3128", false],
   ["http://127.0.0.1:3128", true],
 ])("with an API on this machine and the proxy %j, whether hosts are contacted is %s", (proxy, isChecked) => {
-  vi.stubEnv("CLOUDFLARE_API_BASE_URL", "http://127.0.0.1:1").stubEnv("https_proxy", proxy).stubEnv("HTTPS_PROXY", "");
+  // On Windows both spellings name one variable, so the proxy is set last.
+  vi.stubEnv("CLOUDFLARE_API_BASE_URL", "http://127.0.0.1:1").stubEnv("HTTPS_PROXY", "").stubEnv("https_proxy", proxy);
   expect(arrivalPorts().fetchHost !== undefined).toBe(isChecked);
 });
 
