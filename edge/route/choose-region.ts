@@ -1,10 +1,15 @@
-// Which regions may serve a client on a route, in the order in which they are tried, each with the reason for its rank.
-// Residency always holds: a region outside it is never listed, even if the list is then empty and the client gets an
-// error. Drained regions are excluded. Unhealthy regions come last instead of being excluded, so that clients are still
-// served if all of them are wrongly considered unhealthy. Then come the route's preferences, country before continent,
-// and then the shortest round trip: from the client's data centre (round-trips.ts), or in the local run by distance.
-// Almost equal trips are ordered by the way to the shield (towards-shield.ts). The same input gives the same list,
-// without duplicates.
+// Geo-routing with failover: lists the regions that may serve a client, in the order in which the edge tries them.
+//
+// Two kinds of regions are left out, even if the list is then empty and the client gets an error: those outside the
+// route's `residency` (data residency), and those that an operator has drained. The others are sorted by:
+//
+//   1. Health. Regions that failed recently come last. They stay listed, because all may be wrongly thought unhealthy.
+//   2. The route's `prefer` setting: its regions for the client's country, then those for the client's continent.
+//   3. Round-trip time from the client's data centre (round-trips.ts), or in the local run an estimate from distance.
+//      Among almost equal estimates, the region on the way to the origin shield comes first (towards-shield.ts).
+//
+// The same input gives the same list, without duplicates. regions/known-regions.ts supplies that input, and
+// call-in-order.ts describes how the regions are tried.
 
 import { preferenceOf } from "../../config/runtime/geo/continents.ts";
 import { roundTrip } from "../../config/runtime/geo/distance.ts";

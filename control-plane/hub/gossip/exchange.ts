@@ -1,6 +1,12 @@
-// Selects the events that another hub lacks, as a bounded batch, and sorts received events into new and known ones.
-// Loss, repetition and order of messages do not matter: an event is accepted only right after its predecessor, and a
-// missing one is sent again.
+// Anti-entropy with version vectors, as in Scuttlebutt reconciliation: two hubs compare what they have, and each sends
+// what the other lacks. A *hub* keeps one region's log of purges and other events. fan-out.ts says when hubs exchange.
+//
+// An event's id is a *dot*: the hub that accepted it, and its counter, such as `weur.7`. A version vector has the
+// highest counter of each hub. If this hub has {weur: 7} and the other {weur: 5}, the other lacks weur.6 and weur.7.
+//
+// The sender selects those events with `lacking`, as a bounded batch (../peers/peer-delta.ts). The receiver accepts an
+// event only right after its predecessor (`sortEvents`, in ../log/ledger.ts). So a vector never hides a gap, and
+// messages may be lost, repeated or reordered: a missing event is sent again in the next exchange.
 
 import type { ControlEvent } from "../../purge/event.ts";
 import { formatDot, type HubId, type Vector } from "../../purge/vector.ts";

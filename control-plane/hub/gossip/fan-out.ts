@@ -1,8 +1,14 @@
-// Chooses the hubs that are sent a new event at once, and the delay before a retry. With few hubs, all are notified,
-// which is fastest. With many, a random few are, and each forwards the event likewise: all have it after about log2 n +
-// ln n rounds (Pittel 1987). Comparing vectors finds the hubs that were missed. With many hubs, messages also list the
-// hubs known to have the events. Otherwise each would have to hear from every other before it could be idle. No
-// deployment has that many regions.
+// Gossip: how a purge or another event reaches all regions without a master. Each region has a *hub*, which keeps a log
+// of the events. Two mechanisms spread them, and ../peers/peers.ts runs both:
+//
+// 1. Push. The hub that accepts an event sends it on at once, to the hubs that `chooseTargets` picks.
+//    - With up to 17 regions, it sends the event to all. That is a plain broadcast, and the fastest way. Cloudflare has
+//      11 regions, so **every deployment broadcasts**.
+//    - With 18 or more, it sends the event to four random hubs, and each forwards it likewise (rumour mongering). Even
+//      with one target a round, n hubs need only about log2 n + ln n rounds (Pittel 1987). Only tests have that many.
+// 2. Anti-entropy, here called *repair*. Hubs compare version vectors and send what is missing (exchange.ts). That
+//    makes up for lost pushes. While a hub is behind (peer-vectors.ts), ../peers/repair-alarm.ts schedules repairs with
+//    exponential backoff: after min(60, 2 * 2 ** attempts) seconds, less a random part of up to half.
 
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 

@@ -1,6 +1,10 @@
-// The events that each region's hub is known to have durably, from its own messages or another hub's report. They
-// determine which hubs lack events, and so whether work is pending; a hub that lacks nothing is never called. When a
-// region's hub begins a new log, its own report replaces what was known of the lost log.
+// The state of anti-entropy: for each other region's hub, the version vector of the events that it has stored durably.
+// A *hub* keeps one region's log of purges and other events; exchange.ts explains vectors and dots. The vectors
+// form a matrix clock. A vector comes from that hub's own message or from a third hub's report, and grows by taking the
+// maximum of each counter. If a region's hub loses its log and begins another, its own report replaces its vector.
+//
+// ../peers/peers.ts repairs only the hubs that are `behind`, so gossip stops when all have everything.
+// ../peers/quorum.ts uses the vectors to decide whether a majority has a purge.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";

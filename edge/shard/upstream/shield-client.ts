@@ -1,7 +1,17 @@
-// Chooses where a shard sends a miss. The shard tries the origin's shield regions in order (call-in-order.ts), and
-// regions that failed recently come last. When the turn of its own region comes, the shard fetches from the origin
-// itself. Every request names the purges that the shard knows. If the shard has `weur.7` and the shield only `weur.6`,
-// the shard sends the missing purge and retries once.
+// Origin shielding, also called tiered caching. A shard (one of a region's cache servers) sends a miss to the *shield*,
+// which is the key's shard in a region near the origin. So misses from all regions become one origin request.
+// upstream.worker.ts connects this file to the network. `fetch` follows these rules:
+//
+// 1. A request that another region sent to this shard as its shield goes to the origin. There is no third tier.
+// 2. Failover: the origin's shield regions are tried in order (config/schema/shields.ts, route/call-in-order.ts). When
+//    the turn of the shard's own region comes, the shard fetches from the origin. Regions that failed recently go last.
+// 3. A shield must not return a purged response, so each request carries a version vector of the purges that the shard
+//    knows. If the shard has purge 7 of region weur and the shield only 6, the shard sends purge 7 and retries once.
+// 4. A URL is *unshielded* while the shields may have missed a POST's invalidation of it. It then bypasses them.
+// 5. A shard without a free connection returns a *handover*, which tells the visitor's edge Worker to fetch instead.
+// 6. Two kinds of requests are *held back* from the origin. One only copies a response from a shield (`isWarming`, for
+//    `warmRegions`). The other is a *repeat* that may be private: its first attempt may still arrive (only-once.ts).
+//
 // If a shield pauses for a few seconds and another can take over, requests for one URL still share a fetch. Visitors
 // wait for the pause, and perhaps for one or two more origin responses.
 
