@@ -6,7 +6,7 @@ import { LIMITS } from "../../../config/limits.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { MeterSample } from "../../../config/runtime/metrics/counters.ts";
 import { type Seconds, toMillis } from "../../../config/runtime/units.ts";
-import { countsInSamples, successesIn } from "../../hub/rollout/canary.ts";
+import { successesIn, sumSamples } from "../../hub/rollout/canary.ts";
 import { ROLLOUT_LIMITS } from "../../hub/rollout/limits.ts";
 
 /** A region must have had enough successful requests in each of this many periods. */
@@ -43,4 +43,4 @@ function fewestSuccesses(samples: readonly MeterSample[], length: number): numbe
   return Math.min(...periods.map(successesOf));
 }
 
-const successesOf = (samples: readonly MeterSample[]): number => successesIn(countsInSamples(samples));
+const successesOf = (samples: readonly MeterSample[]): number => successesIn(sumSamples(samples));

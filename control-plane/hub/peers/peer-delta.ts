@@ -1,6 +1,14 @@
-// Builds the content of a message to another hub: the events that it lacks, as many as fit, and a base if it lacks
-// dropped events. Also detects from a message that this hub's log was restored from a backup. Such a log may lack
-// complete purges, and reuse dots. This file only reads the log and derived state.
+// Builds one message of anti-entropy between hubs, as in Scuttlebutt reconciliation. A *hub* keeps one region's log of
+// purges and other events, and a version vector says how many events of each hub a log has. peers.ts sends the message.
+// This file only reads the log and the state derived from it. A message has two parts:
+//
+// - The *delta*: the events in this hub's vector that the receiver's vector lacks, as many as fit. If compaction has
+//   already dropped some of them from the log, the delta begins with the *base*, the snapshot that replaced them.
+// - What this hub knows of the other hubs' vectors, so that the receiver need not ask each hub itself.
+//
+// Two functions have a branch for "many" hubs, meaning 18 or more. No deployment has so many (../gossip/fan-out.ts).
+// `isOldCopy` detects from a received message that this hub's log was restored from a backup. Such a log may lack
+// completed purges, and would give new events the ids of earlier ones.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
@@ -19,8 +27,9 @@ const BATCH = { events: HUB_LIMITS.gossipBatchEvents, bytes: HUB_LIMITS.gossipBa
 export type ExchangeScope = "recent" | "all";
 
 /**
- * The events to send to other hubs. With few hubs, the accepting hub sends an event to all, so each hub pushes only its
- * own and sends those of others only once they have settled. With many hubs, each forwards everything new.
+ * The vector up to which this hub sends events. With few hubs, the hub that accepts an event broadcasts it. So a hub
+ * pushes only its own events. It forwards another hub's event only in a full exchange, and only if the event is
+ * `settled`: old enough that the broadcast should have arrived. With many hubs, each forwards everything new.
  */
 export function vectorToSend(
   { hub, vector, settled }: Ledger,
@@ -33,8 +42,8 @@ export function vectorToSend(
 }
 
 /**
- * The events up to `upTo` that a hub with the vector `known` lacks, preceded by `base` if some were dropped from the
- * log.
+ * The events up to `upTo` that a hub with the vector `known` lacks. If compaction has dropped some of them from the
+ * log, the result includes `base`, the snapshot that replaced them.
  */
 export function deltaFor(ledger: Ledger, log: EventLog, upTo: Vector, known: Vector): Batch & { readonly base?: Base } {
   const dropped = ledger.base?.vector ?? EMPTY_VECTOR;
@@ -45,18 +54,18 @@ export function deltaFor(ledger: Ledger, log: EventLog, upTo: Vector, known: Vec
 }
 
 /**
- * Describes for a message which events the other hubs have. A small cluster sends each hub's vector; a large cluster
- * only lists the up-to-date hubs.
+ * The part of a message that reports which events the other hubs have. With few hubs it is `held`, which has each hub's
+ * vector. With many it is the shorter `holders`, which only lists hubs that have all of `vector`.
  */
 export function holdingsFor(
-  held: PeerVectors,
+  peers: PeerVectors,
   others: readonly RegionId[],
   vector: Vector,
   regions: RegionSet,
   random: () => number,
 ): Pick<ExchangeRequest, "held" | "holders"> {
-  if (areFew(others.length)) return { held: held.report(regions) };
-  return { holders: held.reportHolders(vector, HUB_LIMITS.gossipHolders, random) };
+  if (areFew(others.length)) return { held: peers.report(regions) };
+  return { holders: peers.reportHolders(vector, HUB_LIMITS.gossipHolders, random) };
 }
 
 /**
@@ -69,8 +78,9 @@ export function isOldCopy(
   { vector: theirs, held }: Pick<ExchangeRequest, "vector" | "held">,
 ): boolean {
   const reported = held?.[region];
-  const had = reported?.hub === hub ? reported.vector : EMPTY_VECTOR;
-  return !covers(vector, { hub, counter: theirs[hub] ?? 0 }) || !coversAll(vector, had);
+  const earlierVector = reported?.hub === hub ? reported.vector : EMPTY_VECTOR;
+  const lacksOwnEvents = !covers(vector, { hub, counter: theirs[hub] ?? 0 });
+  return lacksOwnEvents || !coversAll(vector, earlierVector);
 }
 
 /**

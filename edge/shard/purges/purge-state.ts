@@ -272,7 +272,7 @@ export class PurgeState {
     try {
       let response = await this.#callHub(this.vector, want, when);
       // The hub leaves out the purges that another shard of this isolate is still receiving
-      // (control-plane/hub/large-responses.ts).
+      // (control-plane/hub/large-syncs.ts).
       for (let waited = 0; waited < SHARD_LIMITS.syncTimeoutMillis; waited += PURGE_LIMITS.gapPauseMillis) {
         if (coversAll(this.vector, response.since ?? EMPTY_VECTOR)) break;
         requestedAt = this.#now();

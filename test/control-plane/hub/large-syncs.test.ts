@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { LargeResponses } from "../../../control-plane/hub/large-responses.ts";
+import { LargeSyncs } from "../../../control-plane/hub/large-syncs.ts";
 import { LOG_LIMITS } from "../../../control-plane/hub/log/compaction.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
@@ -67,10 +67,10 @@ test("while too many tables are in transit, a further isolate gets its purges wi
   const request = { v: 1, shard: 0, isolate: "a", vector: {} } as const;
   const ofHub = new PurgeSet();
   ofHub.merge(await network.finish(network.hub("weur").sync(request)));
-  const largeResponses = new LargeResponses(100_000);
+  const largeSyncs = new LargeSyncs(100_000);
   const verdicts = [0, 0, 1_499, 1_500].map((at, shard) => {
     const purges = new PurgeSet();
-    purges.merge(largeResponses.deltaFor({ ...request, shard, isolate: `${shard}` }, ofHub, epochMillis(at)));
+    purges.merge(largeSyncs.deltaFor({ ...request, shard, isolate: `${shard}` }, ofHub, epochMillis(at)));
     return ["p-7", "p-9999"].map((tag) => verdictOn(tag, purges)).join();
   });
   expect(verdicts).toEqual(["hard,alive", "hard,alive", "hard,hard", "hard,alive"]);

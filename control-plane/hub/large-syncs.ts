@@ -1,13 +1,15 @@
-// Limits how often a hub sends shards its table: the hashes of folded purges. A full table takes 8 MB with its purge
-// records, so sixteen shards that start together would exhaust their isolate's memory.
+// Flow control for large responses to a *sync*, in which a shard (a cache server) asks its region's hub for the purges
+// that it lacks. hub.ts builds those responses with `deltaFor`.
 //
-// An isolate's shards share their purges, so one shard gets the table, and the others only the later purges. If the
-// table has not arrived yet, their responses leave a gap and grant no lease, so they sync again
-// (edge/shard/purges/purge-state.ts).
+// Very many purges are *folded*: thousands of purged URLs become one record that purges their host. The hub keeps those
+// URLs' hashes, so that the host's other URLs stay cached. With the records, the hashes take up to 8 MB. Several shards
+// share an isolate's memory, and sixteen such responses at once would exhaust it. So there are three rules:
 //
-// If many isolates start together, only the first ones get the table. The others get only the records, so their folded
-// purges are widened. That costs misses, whereas queueing for a table would cost them their leases. Likewise, a shard
-// whose table is overdue is not sent another, because each retry would be too slow as well.
+// 1. The shards of an isolate share their purges, so one gets the hashes, and the others get only the later purges. If
+//    the hashes have not arrived yet, such a shard may not serve, and syncs again (edge/shard/purges/purge-state.ts).
+// 2. While too many hashes are in transit to other isolates, a shard gets the records without them. It then treats the
+//    whole host as purged. That costs misses, whereas waiting for the hashes would stop the shard from serving.
+// 3. A shard whose hashes did not arrive in time also gets only the records, because a retry would be too slow as well.
 
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, KiB, MiB } from "../../config/runtime/units.ts";
@@ -41,7 +43,7 @@ interface SentResponse {
   readonly characters: number;
 }
 
-export class LargeResponses {
+export class LargeSyncs {
   /** The latest large response to each isolate. */
   readonly #sent = new Map<string, SentResponse>();
   readonly #transitCharacters: number;
@@ -66,15 +68,15 @@ export class LargeResponses {
    */
   deltaFor(request: SyncRequest, purges: PurgeSet, now: EpochMillis): PurgeDelta {
     const { shard, vector: since } = request;
-    const coming = this.onItsWay(request, now);
-    if (coming !== undefined) return purges.deltaSince(join(since, coming));
-    const tried = this.#triedInVain(request, now);
+    const inTransit = this.onItsWay(request, now);
+    if (inTransit !== undefined) return purges.deltaSince(join(since, inTransit));
+    const failed = this.#failedShards(request, now);
     const isBusy = this.#charactersToOthers(request, now) >= this.#transitCharacters;
-    if (isBusy || tried.includes(shard)) return withoutHashes(purges, since);
+    if (isBusy || failed.includes(shard)) return withoutHashes(purges, since);
     const delta = purges.deltaSince(since);
     const sent = {
       shard,
-      tried: [...tried, shard],
+      tried: [...failed, shard],
       vector: delta.vector,
       at: now,
       characters: charactersOfHashes(delta),
@@ -87,11 +89,12 @@ export class LargeResponses {
    * The shards through which folded purges' hashes failed to reach the syncing isolate in time. Empty while the last
    * attempt may still succeed.
    */
-  #triedInVain({ isolate, vector }: SyncRequest, now: EpochMillis): readonly number[] {
+  #failedShards({ isolate, vector }: SyncRequest, now: EpochMillis): readonly number[] {
     const sent = this.#sent.get(isolate);
     return sent === undefined || coversAll(vector, sent.vector) || !isLost(sent, now) ? [] : sent.tried;
   }
 
+  /** The size of the hashes that are in transit to isolates other than the syncing one. */
   #charactersToOthers(request: SyncRequest, now: EpochMillis): number {
     let sum = 0;
     for (const [isolate, { at, characters }] of this.#sent) {
@@ -101,6 +104,7 @@ export class LargeResponses {
   }
 }
 
+/** Whether a response is overdue. The absolute difference allows for a clock that was set back. */
 const isLost = ({ at }: SentResponse, now: EpochMillis): boolean => Math.abs(now - at) >= LOST_AFTER_MILLIS;
 
 const withoutHashes = (purges: PurgeSet, since: Vector): PurgeDelta => ({
