@@ -7,7 +7,8 @@
 //    the turn of the shard's own region comes, the shard fetches from the origin. Regions that failed recently go last.
 // 3. A shield must not return a purged response, so each request carries a version vector of the purges that the shard
 //    knows. If the shard has purge 7 of region weur and the shield only 6, the shard sends purge 7 and retries once.
-// 4. A URL is *unshielded* while the shields may have missed a POST's invalidation of it. It then bypasses them.
+// 4. A URL is *unshielded* while the shields may have missed a POST's invalidation of it. The shard then bypasses them,
+//    if the route's residency lets its region contact the origin.
 // 5. A shard without a free connection returns a *handover*, which tells the visitor's edge Worker to fetch instead.
 // 6. Two kinds of requests are *held back* from the origin. One only copies a response from a shield (`isWarming`, for
 //    `warmRegions`). The other is a *repeat* that may be private: its first attempt may still arrive (only-once.ts).

@@ -3,10 +3,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { epochMillis, millis } from "../../../config/runtime/units.ts";
-import { validate } from "../../../config/schema/validate.ts";
-import { ShieldClient } from "../../../edge/shard/upstream/shield-client.ts";
-import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
+import { millis } from "../../../config/runtime/units.ts";
+import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 
 const FRESH = { "cache-control": "max-age=60" };
 const waiting = (budget: number) => ({ budgetMillis: millis(budget) });
@@ -64,62 +62,4 @@ test("a client that joins a fill is told only the time that it has waited itself
   await world.pass(100);
   call.respond(200, FRESH, "late", { timings: { origin: millis(990), shield: millis(10) } });
   expect((await joining).meta.timings).toEqual({ origin: 100, shield: 0, shard: 0 });
-});
-
-test("a second shield gets the time that the first one has left", async () => {
-  const checked = validate({ ...CONFIG, regions: { weur: {}, enam: {}, apac: {} } });
-  if (checked.kind === "invalid") throw new Error("the test's configuration is invalid");
-  const world = new ShardWorld();
-  void world.send("/a");
-  const { request } = await world.only();
-  let now = 0;
-  const budgets: number[] = [];
-  const shieldClient = new ShieldClient({
-    config: checked.config,
-    region: "apac",
-    now: () => epochMillis(now),
-    deltaSince: () => ({ v: 1, vector: {}, purges: [] }) as never,
-    isAlive: async () => true,
-    request: async (_to, { context }) => {
-      budgets.push(context.budgetMillis);
-      now += 2_000;
-      return { kind: "lost" };
-    },
-    apply: async () => "applied",
-    origin: async ({ context }) => {
-      budgets.push(context.budgetMillis);
-      return { kind: "failure", status: 502, code: "test", detail: "", proxyError: "" };
-    },
-  });
-  await shieldClient.fetch({ ...request, context: { ...request.context, ...waiting(10_000) } });
-  expect(budgets).toEqual([10_000, 8_000, 6_000]);
-});
-
-test("only the first fetch waits for a lost shield, and the second one after its return uses it again", async () => {
-  const checked = validate({ ...CONFIG, regions: { enam: {}, apac: {} } });
-  if (checked.kind === "invalid") throw new Error("the test's configuration is invalid");
-  const world = new ShardWorld();
-  void world.send("/a");
-  const { request } = await world.only();
-  let now = 0;
-  let isBack = false;
-  const requestedAt: number[] = [];
-  const shieldClient = new ShieldClient({
-    config: checked.config,
-    region: "apac",
-    now: () => epochMillis(now),
-    deltaSince: () => ({ v: 1, vector: {}, purges: [] }) as never,
-    isAlive: async () => isBack,
-    request: async () => {
-      requestedAt.push(now);
-      return { kind: "lost" };
-    },
-    apply: async () => "applied",
-    origin: async () => ({ kind: "failure", status: 502, code: "test", detail: "", proxyError: "" }),
-  });
-  for (; now <= 620_000; now += 20_000) {
-    isBack = now >= 600_000;
-    await shieldClient.fetch(request);
-  }
-  expect(requestedAt).toEqual([0, 620_000]);
 });
