@@ -1,4 +1,6 @@
-// Which WebSocket handshakes reach the origin when their URL may be a stored page.
+// Any client can add WebSocket headers to a request for a cached page. An origin without a socket at that URL ignores
+// them and renders the page, so unlimited handshakes would bypass the cache. For each handshake, the edge decides to
+// "send" it to the origin, to let it "wait", or to serve it as an "ordinary" request, which the cache may answer.
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
@@ -14,11 +16,15 @@ import {
 } from "../../../edge/request/handshakes.ts";
 
 const NOW = epochMillis(0);
-const from = (client: number, protocol = "chat", key = "page"): Handshake =>
+/** A handshake from the client with this number, for the cache key `key`. */
+const handshakeFrom = (client: number, protocol = "chat", key = "page"): Handshake =>
   handshakeOf(key, "https://site.test/", HeadersList.from([["sec-websocket-protocol", protocol]]), `192.0.2.${client}`);
-const CROWD = Array.from({ length: 100 }, (_, client) => from(client));
+const MANY_CLIENTS = Array.from({ length: 100 }, (_, client) => handshakeFrom(client));
 
-/** The handshakes that are sent if all arrive at once. Without a status, the origin never responds. */
+/**
+ * Lets all `handshakes` arrive at once, and returns those that are sent to the origin. The origin responds to them with
+ * `status`, or never if there is none.
+ */
 function arrive(table: Handshakes, handshakes: readonly Handshake[], status?: number): Handshake[] {
   const sent = handshakes.filter((handshake) => table.decide(handshake, NOW) === "send");
   if (status !== undefined) for (const handshake of sent) table.responded(handshake, status, NOW);
@@ -26,47 +32,47 @@ function arrive(table: Handshakes, handshakes: readonly Handshake[], status?: nu
 }
 
 test.each([200, 301, 404])(
-  "after a few pages with status %d, handshakes are ordinary requests for a while",
+  "after the origin answers a few handshakes with status %d, further ones are ordinary requests for a while",
   (status) => {
     const table = new Handshakes();
-    expect(arrive(table, CROWD, status)).toHaveLength(HANDSHAKE_ATTEMPTS);
-    expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakePageMillis - 1))).toBe("ordinary");
-    expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakePageMillis))).toBe("send");
+    expect(arrive(table, MANY_CLIENTS, status)).toHaveLength(HANDSHAKE_ATTEMPTS);
+    expect(table.decide(handshakeFrom(200), epochMillis(EDGE_LIMITS.handshakePageMillis - 1))).toBe("ordinary");
+    expect(table.decide(handshakeFrom(200), epochMillis(EDGE_LIMITS.handshakePageMillis))).toBe("send");
   },
 );
 
-test("once a connection has opened, no handshake waits, and pages lock nobody else out", () => {
+test("once a socket has opened at a URL, every handshake is sent, unless the same one has just got a page", () => {
   const table = new Handshakes();
-  arrive(table, [from(200)], 101);
-  expect(arrive(table, CROWD, 200)).toEqual(CROWD);
-  expect([table.decide(from(0), NOW), table.decide(from(201), NOW)]).toEqual(["ordinary", "send"]);
+  arrive(table, [handshakeFrom(200)], 101);
+  expect(arrive(table, MANY_CLIENTS, 200)).toEqual(MANY_CLIENTS);
+  expect([table.decide(handshakeFrom(0), NOW), table.decide(handshakeFrom(201), NOW)]).toEqual(["ordinary", "send"]);
 });
 
 test.each([200, undefined])(
-  "one client's wrong handshakes, whose responses have the status %s, leave attempts for others",
+  "one client cannot use up a URL's attempts with handshakes that open no socket (status %s)",
   (status) => {
     const table = new Handshakes();
-    const wrong = CROWD.map((_, index) => from(1, `wrong-${index}`));
+    const wrong = MANY_CLIENTS.map((_, index) => handshakeFrom(1, `wrong-${index}`));
     expect(arrive(table, wrong, status)).toHaveLength(CLIENT_HANDSHAKE_ATTEMPTS);
-    expect(table.decide(from(2), NOW)).toBe("send");
+    expect(table.decide(handshakeFrom(2), NOW)).toBe("send");
   },
 );
 
 test.each([302, 400, 401, 502])("status %d does not mark a URL as a page", (status) => {
   const table = new Handshakes();
-  arrive(table, CROWD, status);
-  expect(table.decide(from(0), NOW)).toBe("send");
+  arrive(table, MANY_CLIENTS, status);
+  expect(table.decide(handshakeFrom(0), NOW)).toBe("send");
 });
 
-test("attempts that never get a response expire", () => {
+test("a handshake that never gets a response stops blocking others after a while", () => {
   const table = new Handshakes();
-  arrive(table, CROWD);
-  expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakeAttemptMillis - 1))).toBe("wait");
-  expect(table.decide(from(200), epochMillis(EDGE_LIMITS.handshakeAttemptMillis))).toBe("send");
+  arrive(table, MANY_CLIENTS);
+  expect(table.decide(handshakeFrom(200), epochMillis(EDGE_LIMITS.handshakeAttemptMillis - 1))).toBe("wait");
+  expect(table.decide(handshakeFrom(200), epochMillis(EDGE_LIMITS.handshakeAttemptMillis))).toBe("send");
 });
 
 test("the least recently used key is forgotten", () => {
   const table = new Handshakes();
-  for (let key = 0; key <= HANDSHAKE_KEYS; key += 1) arrive(table, [from(1, "chat", `${key}`)], 200);
-  expect(["1", "0"].map((key) => table.decide(from(1, "chat", key), NOW))).toEqual(["ordinary", "send"]);
+  for (let key = 0; key <= HANDSHAKE_KEYS; key += 1) arrive(table, [handshakeFrom(1, "chat", `${key}`)], 200);
+  expect(["1", "0"].map((key) => table.decide(handshakeFrom(1, "chat", key), NOW))).toEqual(["ordinary", "send"]);
 });

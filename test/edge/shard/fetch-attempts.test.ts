@@ -1,5 +1,8 @@
-// A request fails after `fetchAttempts` responses that could not be released. A response that only shows how the
-// request has to travel is not one of them.
+// When a shard fetches again for a waiting request. A *fill* is a fetch for the cache. Its response is unusable if its
+// body breaks off, or if a purge *overtakes* it, that is, arrives during the fetch. After `fetchAttempts` unusable
+// responses, the request fails. A response that turns out private is no failed attempt: it only shows that each waiting
+// request needs its own fetch. A request that has waited for two overtaken fills gets the second one's response, if the
+// request arrived before that fill began. Otherwise frequent purges could starve it.
 
 import { expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
@@ -17,7 +20,7 @@ async function purgeFill(world: ShardWorld): Promise<void> {
   fill.respond(200, FRESH, "old");
 }
 
-/** The body of the pending fill breaks off while its requests wait for a new lease. */
+/** The body of the pending fill breaks off while the shard waits for its hub's permission to serve (a lease). */
 async function breakFill(world: ShardWorld): Promise<void> {
   const fill = await world.only();
   const hub = Promise.withResolvers<void>();
@@ -39,14 +42,14 @@ test("after a broken body and a purge, a request that waited for a private respo
   expect(texts.toSorted()).toEqual(["one", "two"]);
 });
 
-test("a request whose every fill breaks off before it can be released fails", async () => {
+test("a request fails if the body of each fill breaks off before the shard may send it", async () => {
   const world = new ShardWorld();
   const sent = world.send("/a");
   for (let attempt = 0; attempt < SHARD_LIMITS.fetchAttempts; attempt++) await breakFill(world);
   expect(statusOf(await sent)).toContain("purged-while-filling");
 });
 
-test("if a purge overtakes the repetition too, only a request from before it takes the response", async () => {
+test("if a purge overtakes the second fill too, only requests that arrived before that fill get its response", async () => {
   const world = new ShardWorld();
   const early = world.send("/a");
   await world.pass(100);
@@ -75,7 +78,7 @@ async function arrivingFill(world: ShardWorld): Promise<Pipe> {
   return body;
 }
 
-test("a request keeps its repetition if it comes after a tag's purge, while the purged body still arrives", async () => {
+test("a request does not waste an attempt on a body that is still arriving but already purged by tag", async () => {
   const world = new ShardWorld();
   await arrivingFill(world);
   world.purge({ kind: "tag", tag: "news" });

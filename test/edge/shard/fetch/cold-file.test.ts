@@ -1,4 +1,6 @@
-// The first request for a static file goes whole, and nothing of its response is stored.
+// The first requests for a static file that is not cached yet. The first visitor's request reaches the origin with all
+// its headers and cookies, so its response may be personal and is never stored. If that response is cacheable, a second
+// request without the visitor's headers fetches the file for the cache. The code calls these two a scout and a fill.
 
 import { describe, expect, test } from "vitest";
 import { COMPARED_FILE_BYTES } from "../../../../edge/shard/fetch/compared-bodies.ts";
@@ -9,8 +11,8 @@ import { TwoTiers } from "../../../fixtures/two-tiers.ts";
 const FILE = { "content-type": "image/png", "cache-control": "max-age=60", etag: '"1"' };
 const IMAGE = subresourceHeaders("image", 1);
 
-describe("a cold file with a strong ETag", () => {
-  test("costs a crowd a scout and a fill", async () => {
+describe("an uncached file with a strong ETag", () => {
+  test("costs two origin requests for three concurrent visitors, and is then a hit", async () => {
     const world = new TwoTiers({}, () => ({ headers: FILE, body: "image" }));
     const all = await Promise.all([1, 2, 3].map((number) => world.get("/a.png", subresourceHeaders("image", number))));
     expect(all.map(({ text }) => text)).toEqual(["image", "image", "image"]);
@@ -22,20 +24,23 @@ describe("a cold file with a strong ETag", () => {
     ["a header", IMAGE],
     ["an unknown cookie", withCookie(IMAGE, "h3=1")],
     ["a login", withCookie(IMAGE, "PHPSESSID=1")],
-  ])("is stored with nothing that the origin made from %s, although the tag is the same", async (_, scout) => {
-    const world = new TwoTiers({}, ({ headers }) =>
-      headers.has("referer")
-        ? { headers: { ...FILE, "content-length": "4", "content-disposition": "attachment" }, body: "mine" }
-        : { headers: { ...FILE, "content-length": "4" }, body: "ours" },
-    );
-    expect((await world.get("/a.png", scout)).text).toBe("mine");
-    const { text, cache, response } = await world.get("/a.png", IMAGE);
-    expect([text, cache.includes("shard;hit"), response.headers.has("content-disposition")]).toEqual([
-      "ours",
-      true,
-      false,
-    ]);
-  });
+  ])(
+    "is stored without what the origin added for a first visitor with %s, despite an equal ETag",
+    async (_, firstVisitor) => {
+      const world = new TwoTiers({}, ({ headers }) =>
+        headers.has("referer")
+          ? { headers: { ...FILE, "content-length": "4", "content-disposition": "attachment" }, body: "mine" }
+          : { headers: { ...FILE, "content-length": "4" }, body: "ours" },
+      );
+      expect((await world.get("/a.png", firstVisitor)).text).toBe("mine");
+      const { text, cache, response } = await world.get("/a.png", IMAGE);
+      expect([text, cache.includes("shard;hit"), response.headers.has("content-disposition")]).toEqual([
+        "ours",
+        true,
+        false,
+      ]);
+    },
+  );
 });
 
 test.each([
@@ -47,7 +52,7 @@ test.each([
   expect(world.values("meridian-country")).toEqual(["JP"]);
 });
 
-test("a member's large download is cancelled at the origin once it has turned out to be the stored one", async () => {
+test("a logged-in visitor gets a large file from the cache once the origin's ETag matches, and the fetch is cancelled", async () => {
   const world = new ShardWorld();
   const body = "x".repeat(COMPARED_FILE_BYTES + 1);
   const first = world.send("/a.zip");
