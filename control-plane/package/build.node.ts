@@ -1,5 +1,6 @@
 // Builds dist/package/: a JavaScript module and a declaration file for each source file, the dashboard, and the scripts
-// of local runs without a team's own code. Node does not run TypeScript under node_modules.
+// of local runs without a team's own code, with the licence notices of what these two embed. Node does not run
+// TypeScript under node_modules.
 // **Decided: the modules are not bundled.** So the installed package has the modules of a clone, and bundles its Worker
 // in the same way for a deployment, or with the user's code.
 
@@ -8,6 +9,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
 import { bundleDashboard } from "../dashboard/build.node.ts";
+import { LicenceNotices } from "./licence-notices.node.ts";
 import { BUILT_DASHBOARD, packageFile } from "./locations.node.ts";
 import { descriptionsIn, withDescriptions } from "./setting-descriptions.ts";
 
@@ -30,12 +32,14 @@ const compiler = packageFile("node_modules/typescript/bin/tsc");
 const options = ["-p", packageFile("config/typescript/emit.json"), "--checkers", "1"];
 execFileSync(process.execPath, [compiler, ...options], { stdio: "inherit" });
 describeSettings();
-writeFileSync(BUILT_DASHBOARD, await bundleDashboard());
+const notices = new LicenceNotices(packageFile("."));
+writeFileSync(BUILT_DASHBOARD, await bundleDashboard([notices.plugin]));
 
 // The compiled bundler builds the scripts, so they are what the installed package would build itself.
 const compiledBundler = pathToFileURL(packageFile("dist/package/control-plane/local/bundle/bundle.node.js"));
 const { bundleWorker, PREBUILT_SCRIPTS } = await import(compiledBundler.href);
 for (const [entry, file] of PREBUILT_SCRIPTS) {
   mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(file, await bundleWorker(entry));
+  writeFileSync(file, await bundleWorker(entry, [notices.plugin]));
 }
+writeFileSync(packageFile("dist/package/THIRD-PARTY-NOTICES.txt"), notices.text());

@@ -96,6 +96,11 @@ describe("the tarball, installed in an empty folder without install scripts", ()
     expect(installed.filter((path) => unwanted.test(path))).toEqual([]);
   });
 
+  test("brings the licences of the packages in its dashboard and its prebuilt scripts", () => {
+    const notices = project.read("node_modules/meridian/dist/package/THIRD-PARTY-NOTICES.txt");
+    for (const name of ["preact", "hono", "lru-cache"]) expect(notices).toMatch(new RegExp(`^${name} \\d`, "m"));
+  });
+
   test("runs the example shop without a configuration", async () => {
     await project.serving(UP, async () => await expect.poll(() => isHit(PAGE)).toBe(true));
   });
