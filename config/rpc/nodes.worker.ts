@@ -102,18 +102,21 @@ export const probeObject = (env: Environment, region: RegionId, index: number, r
   fetch: callerOf(env, "meter", region, () => `${PROBE}${region}:${index}:${run}`),
 });
 
-const WARMER = "warmer";
+/** A refiller's kind in the names of objects and in the paths between deployments. */
+const REFILLER = "warmer";
 
-/** Whether a Durable Object of the meters' class is a *warmer*, which refills caches (edge/serve/warmer.worker.ts). */
-export const isWarmerName = (name: string | undefined): boolean => name?.startsWith(`${WARMER}:`) === true;
+/**
+ * Whether a Durable Object of the meters' class is a *refiller*, which refills caches (edge/serve/refiller.worker.ts).
+ */
+export const isRefillerName = (name: string | undefined): boolean => name?.startsWith(`${REFILLER}:`) === true;
 
 /**
  * One of the Durable Objects that refill a region's cache after a purge, placed like its nodes. Calls to it are not
  * retried.
  */
-export function warmerOf(env: Environment, region: RegionId, index: number): Node {
-  if ((ownRegion(env) ?? region) !== region) return peer(env, WARMER, region, index);
-  return { fetch: callerOf(env, "meter", region, () => `${WARMER}:${region}:${index}`) };
+export function refillerOf(env: Environment, region: RegionId, index: number): Node {
+  if ((ownRegion(env) ?? region) !== region) return peer(env, REFILLER, region, index);
+  return { fetch: callerOf(env, "meter", region, () => `${REFILLER}:${region}:${index}`) };
 }
 
 function callerOf(
@@ -166,7 +169,7 @@ function within(namespace: DurableObjectNamespace, jurisdiction: DurableObjectJu
 }
 
 /** A node in another local process: every request is signed, and addressed to one node. */
-function peer(env: Environment, kind: Kind | typeof WARMER, region: RegionId, index?: number): Node {
+function peer(env: Environment, kind: Kind | typeof REFILLER, region: RegionId, index?: number): Node {
   const binding = boundAs(env, `PEER_${region.toUpperCase()}`) as Fetcher | undefined;
   return {
     async fetch(url, init = {}) {

@@ -1,6 +1,6 @@
-// POST /v1/prefetch: warms URLs in regions and streams progress, one JSON object per line. No job is stored, so the
+// POST /v1/prefetch: fetches URLs in regions and streams progress, one JSON object per line. No job is stored, so the
 // response is the only record. After a disconnect the work continues for some seconds. A client that was cut off
-// repeats the request for the rest, and warm URLs then cost the origin nothing.
+// repeats the request for the rest, and cached URLs then cost the origin nothing.
 
 import { withoutAlias } from "../../config/runtime/url/host-aliases.ts";
 import type { TokenRecord } from "../access/access.ts";
@@ -46,7 +46,7 @@ async function respond(on: Mount, call: Call<unknown>): Promise<Response> {
 
   return respondWithLines<PrefetchLine>(on, call, "a prefetch failed", (send) =>
     prefetch(body.prefetch, {
-      warm: (query) => ports.warm(query),
+      prefetchUrl: (query) => ports.prefetchUrl(query),
       textOf,
       mayRequest: (url) => mayRead(token, url),
       siteOf: (url) => withoutAlias(ports.config.aliases, url),

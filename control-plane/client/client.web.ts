@@ -145,8 +145,8 @@ export class MeridianClient {
 
   /**
    * Loads URLs, or those of a sitemap, into regions' caches, and returns when all have been requested. With
-   * `after: receipt.id`, responses older than that purge do not count as warm. URLs that failed are in the result; they
-   * are no error.
+   * `after: receipt.id`, responses older than that purge do not count as cached. URLs that failed are in the result;
+   * they are no error.
    */
   async prefetch(request: PrefetchRequest): Promise<PrefetchResult> {
     const { urls = [], sitemap, ...rest } = request;

@@ -32,7 +32,7 @@ import { browserHeaders } from "./request-headers.ts";
 import { Collector, type ViewResult } from "./summary.ts";
 
 /** Uncounted views from each place. A page is usually stored at its second request, and copied to the edge later. */
-const WARM_UP_VIEWS = 3;
+const UNCOUNTED_VIEWS = 3;
 /** The ports that `cold` views name. No connection is made to them. */
 const UNUSED_PORTS = [10_000, 65_536] as const;
 /** An earlier view may have named the same port by chance, so several are tried. */
@@ -74,7 +74,7 @@ export async function measurePage(options: PageOptions): Promise<PageMeasurement
     await inLanes(round, concurrency, async (probe) => {
       const place = places[probe.place] as ProbePlace;
       if (probe.round === 0 && probe.kind === "warm")
-        for (let made = 1; made < WARM_UP_VIEWS; made++) await visitor.view("warm", place);
+        for (let made = 1; made < UNCOUNTED_VIEWS; made++) await visitor.view("warm", place);
       count(probe, await visitor.view(probe.kind, place));
     });
   }

@@ -53,7 +53,7 @@ export interface MeasureOptions {
   readonly perSecond?: number;
   /** The clock that times the fixed rate and the pauses; the process's by default. */
   readonly clock?: LoadClock;
-  /** Called after every probe, including warm-up probes. `total` may grow during the run. */
+  /** Called after every probe, including uncounted probes. `total` may grow during the run. */
   readonly onProgress: (done: number, total: number) => void;
 }
 

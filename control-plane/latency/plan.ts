@@ -1,5 +1,5 @@
 // The order of probes. Every round has each pair of place and kind exactly once, in a random order, so that drift (a
-// busy machine, a warming cache, a network) affects all of them alike; measuring one place after the other would
+// busy machine, a filling cache, a network) affects all of them alike; measuring one place after the other would
 // attribute drift to the place.
 
 /**

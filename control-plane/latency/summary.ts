@@ -71,7 +71,7 @@ interface LatencyCounters {
   readonly statuses: Map<string, number>;
 }
 
-/** Collects a run's results, ignoring the warm-up round. */
+/** Collects a run's results, ignoring the uncounted first round. */
 export class Collector {
   readonly #places: readonly ProbePlace[];
   readonly #counters = new Map<string, LatencyCounters>();

@@ -4,7 +4,7 @@
 
 import type { After } from "../../config/runtime/time/timers.ts";
 import type { Millis } from "../../config/runtime/units.ts";
-import { readAhead } from "../../origin/read-ahead.ts";
+import { readAhead } from "../../origin/body/read-ahead.ts";
 import type { Body } from "./source.ts";
 
 type Stream = Body & { readonly kind: "stream" };

@@ -4,7 +4,7 @@
 // memory long after its eviction.
 
 import { KiB } from "../../config/runtime/units.ts";
-import { readAhead } from "../../origin/read-ahead.ts";
+import { readAhead } from "../../origin/body/read-ahead.ts";
 import { lengthOf, sourceOf } from "../body/body-parts.ts";
 import { bodyMemory, collecting, type Holder, type Reservation, type Sending, sending } from "../body/memory-pool.ts";
 import type { Body } from "../body/source.ts";

@@ -4,7 +4,7 @@
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
-import { useOwnCode } from "../../origin/own-code.worker.ts";
+import { useOwnCode } from "../../origin/transport/own-code.worker.ts";
 import { isForControlHost } from "../serve/control-host.worker.ts";
 import { isOwnRequest } from "../serve/own-requests.worker.ts";
 import { needsProblemPage, problemPage } from "../serve/problem-page.worker.ts";

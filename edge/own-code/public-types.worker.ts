@@ -2,7 +2,7 @@
 // `wrangler types` writes, which has no index signatures and describes Meridian's own bindings in its own way.
 
 import type { Environment as Bindings } from "../../config/rpc/environment.worker.ts";
-import type { AttemptContext, Hook } from "../../origin/own-code.worker.ts";
+import type { AttemptContext, Hook } from "../../origin/transport/own-code.worker.ts";
 
 /** Meridian's bindings. Extend it with your own. */
 export interface Environment extends Bindings {

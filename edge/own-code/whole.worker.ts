@@ -3,7 +3,7 @@
 // A 304 lacks most headers, so a stored response keeps those that the origin sent before the hook changed them.
 
 import { KiB } from "../../config/runtime/units.ts";
-import type { HookedAttempt } from "../../origin/own-code.worker.ts";
+import type { HookedAttempt } from "../../origin/transport/own-code.worker.ts";
 import { HeadersList } from "../http/headers-list.ts";
 import { readContentRange } from "../http/range.ts";
 import { HOOK_HEADERS, mergeNotModified } from "../http/validate.ts";

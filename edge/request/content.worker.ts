@@ -6,7 +6,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import { after } from "../../config/runtime/time/timers.worker.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
-import { readUploadAhead } from "../../origin/upload.worker.ts";
+import { readUploadAhead } from "../../origin/body/upload.worker.ts";
 
 /**
  * How long the edge waits to learn whether an upload of unknown length is empty. An empty upload ends at once. The wait

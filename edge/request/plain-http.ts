@@ -1,7 +1,7 @@
 // Handles visitors who use plain HTTP in a deployment, if their route's origin is https. Without Meridian they reach
 // the server's port 80, which redirects them or responds to a certificate's challenge (Cloudflare's documents,
-// "Encryption modes"). So the edge sends their requests there (origin/port-80.worker.ts). If it cannot, it redirects
-// them to https.
+// "Encryption modes"). So the edge sends their requests there (origin/transport/port-80.worker.ts). If it cannot, it
+// redirects them to https.
 // **Decided: no cache takes part.** Port 80 then takes no slot and no connection of a shard, and none of its failures
 // concerns an https visitor. Invariant: such a request is never served from the origin's https port.
 

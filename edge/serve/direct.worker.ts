@@ -8,9 +8,9 @@ import type { Counters } from "../../config/runtime/metrics/counters.ts";
 import { after, bodyTimers, now } from "../../config/runtime/time/timers.worker.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import type { Origin } from "../../config/schema/schema.ts";
-import { originSender, type WorkerOriginClient } from "../../origin/fetch.worker.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 import { OriginClient } from "../../origin/origin.ts";
+import { originSender, type WorkerOriginClient } from "../../origin/transport/fetch.worker.ts";
 import { noteTransition } from "../upstream/fetch-from-origin.worker.ts";
 
 /**

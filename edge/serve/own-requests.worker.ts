@@ -3,8 +3,8 @@
 
 import { DEPLOYMENT_HEADER, type DeploymentMatch } from "../../config/deployment/deployment-check.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
-import { sendOnward } from "../../origin/fetch.worker.ts";
-import { markedTarget, OWN_FETCH_HEADER } from "../../origin/own-host.worker.ts";
+import { sendOnward } from "../../origin/transport/fetch.worker.ts";
+import { markedTarget, OWN_FETCH_HEADER } from "../../origin/transport/own-host.worker.ts";
 import { problem } from "../http/problem.ts";
 import { toPlatformHeaders } from "../tier/message.worker.ts";
 import { matchOfRegions } from "./regions-deployment.worker.ts";

@@ -8,7 +8,7 @@ import { verifyMac } from "../../config/rpc/peer-signature.worker.ts";
 import { log } from "../../config/runtime/log.worker.ts";
 import { now, withRequestClock } from "../../config/runtime/time/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { ownHandlers } from "../../origin/own-code.worker.ts";
+import { ownHandlers } from "../../origin/transport/own-code.worker.ts";
 import { clientAcceptEncoding } from "../http/accept-encoding.ts";
 import { withoutInternal } from "../http/forwardable.ts";
 import { HeadersList } from "../http/headers-list.ts";

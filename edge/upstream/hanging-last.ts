@@ -7,7 +7,7 @@
 // a replica, which may lack the visitor's write.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { type Candidate, firstAlive } from "../../origin/failover.ts";
+import { type Candidate, firstAlive } from "../../origin/health/failover.ts";
 import type { Findings } from "../store/hanging-origins.ts";
 import type { UpstreamResult } from "../tier/tier.ts";
 

@@ -1,4 +1,4 @@
-// The origins that a request may go to, in the order in which they are tried (origin/failover.ts). Origins with
+// The origins that a request may go to, in the order in which they are tried (origin/health/failover.ts). Origins with
 // `balance` are ordered by weighted rendezvous hashing of a key: equal keys have equal orders, and if an origin is
 // added, removed or failing, only its own share of the keys moves. Backups follow in the configured order. **Decided: a
 // shared fill goes by its cache key.** Revalidations and segments then reach the origin that sent the entity tag,

@@ -4,7 +4,7 @@
 
 import { WorkerEntrypoint } from "cloudflare:workers";
 import { epochMillis } from "../../config/runtime/units.ts";
-import { readAhead } from "../read-ahead.ts";
+import { readAhead } from "../body/read-ahead.ts";
 import { conditional, type Reply } from "./reply.ts";
 import { MAX_FORM_BYTES, respondToVisit } from "./storefront.ts";
 

@@ -8,7 +8,7 @@ import { type Compared, microsFor, printCompared, startSides } from "./beside-fl
 
 const ROUNDS = 7;
 /** Compilers need these, in the launcher as in the runtime. */
-const WARM_UP_ROUNDS = 3;
+const UNCOUNTED_ROUNDS = 3;
 const REQUESTS = 4_000;
 const CONNECTIONS = 16;
 
@@ -31,7 +31,7 @@ try {
   const floor: number[] = [];
   const atEdge: Compared = { name: "hit at the region's own port", own: [], floor };
   const atDoor: Compared = { name: "hit through the front door, all processes", own: [], floor };
-  for (let round = -WARM_UP_ROUNDS; round < ROUNDS; round += 1) {
+  for (let round = -UNCOUNTED_ROUNDS; round < ROUNDS; round += 1) {
     for (const [side, times] of [
       [sides.edge, atEdge.own],
       [sides.floor, floor],

@@ -23,7 +23,7 @@ async function download(url: string): Promise<number> {
 const sides = await startSides();
 try {
   const rows = ["cold download", "second download"].map((name): Compared => ({ name, own: [], floor: [] }));
-  // The first round warms up the compilers.
+  // The first round lets the compilers optimise the code.
   for (let round = 0; round <= ROUNDS; round += 1) {
     const path = `/large/${LARGE_MIB}/${round}.mp4`;
     const work = (url: string) => download(`${url}${path}`);

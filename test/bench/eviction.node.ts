@@ -107,7 +107,7 @@ function timeRefusals(tags: number) {
     return (user + system) / 1_000 / REFUSED_WRITES;
   };
   const measure = (): number => spreadOf(Array.from({ length: ROUNDS }, round)).median;
-  // The first rounds only warm up the compiler.
+  // The first rounds only let the compiler optimise the code.
   measure();
   const withoutPurgeMillis = measure();
   purge(purges, { kind: "tag", tag: "unused" }, NOW);

@@ -33,7 +33,7 @@ const SHIELD: RegionId = "enam";
 const LONG_SECONDS = (LIMITS.hearingMillis + LIMITS.cutOffServeMillis) / 1_000 + 5;
 /** By then, everything that the last request started has ended. */
 const SETTLED_MILLIS = 5_000;
-const WARM_REQUESTS = 20;
+const REPEATED_REQUESTS = 20;
 const PAGE = { body: Buffer.from("page"), headers: { "cache-control": "max-age=86400" } };
 
 const origin = await startPlainOrigin();
@@ -89,8 +89,8 @@ async function pause(seconds: number): Promise<void> {
 try {
   // The first visitor's response is not stored. The second visitor waits for the one that is.
   for (const path of ["/page", "/page", "/page", "/at-shard", "/at-shard"]) await visit(path);
-  for (let count = 0; count < WARM_REQUESTS; count++) await hit("warm hit of a shard", "/at-shard");
-  for (let count = 0; count < WARM_REQUESTS; count++) await miss("warm miss");
+  for (let count = 0; count < REPEATED_REQUESTS; count++) await hit("warm hit of a shard", "/at-shard");
+  for (let count = 0; count < REPEATED_REQUESTS; count++) await miss("warm miss");
   for (let round = 1; round <= rounds; round++) {
     process.stderr.write(`\rround ${round} of ${rounds}`);
     for (const seconds of [12, 50, LONG_SECONDS]) {
@@ -113,7 +113,7 @@ try {
   console.log(table.toString());
   const trip = roundTrip(REGIONS[region].place, REGIONS[SHIELD].place);
   console.log(`The emulated round trip to the origin in ${SHIELD} is ${trip.toFixed(0)} ms.`);
-  console.log(`${rounds} requests after each pause, and ${WARM_REQUESTS} warm ones.`);
+  console.log(`${rounds} requests after each pause, and ${REPEATED_REQUESTS} warm ones.`);
   const share = quantile(idleShares, 0.5);
   console.log(`Processor time of all nine processes while idle: ${(share * 100).toFixed(1)} % of one core.`);
 } finally {

@@ -316,7 +316,7 @@ async function measure(otherCheckout: string | undefined): Promise<Row[]> {
     for (let round = -1; round < settings.rounds; round += 1) {
       for (const kind of KINDS) {
         const turn = async (target: Target, measured: Blocks): Promise<void> => {
-          // The first round warms up connections and compilers: code is optimised after thousands of requests.
+          // The first round prepares connections and compilers: code is optimised after thousands of requests.
           if (round < 0) await block(kind, target, 5 * settings.millis);
           else measured.get(kind.name)?.push(await provenBlock(kind, target));
         };

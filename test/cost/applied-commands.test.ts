@@ -19,7 +19,7 @@ test.each(WORLDS)("explain names the applied version's route (world: %s)", async
   expect(JSON.parse(await site.text(`/v1/explain?url=${SITE_URL}/teas/7`)).route).toBe("teas");
 });
 
-test.each(WORLDS)("prefetch warms every region under the applied version (world: %s)", async (world) => {
+test.each(WORLDS)("prefetch fills every region under the applied version (world: %s)", async (world) => {
   const site = await siteWithVersion(world);
   const lines = await site.text("/v1/prefetch", { urls: [`${SITE_URL}/teas/7`] });
   expect(JSON.parse(lines.trim().split("\n").at(-1))).toMatchObject({ warm: 3 });

@@ -76,7 +76,7 @@ test("a client that disconnects delays no counts of others, although nobody know
 
 test("a busy edge serves most requests for popular objects, although each shard has an isolate of its own", async () => {
   const run = new Run({ start, isolates: 1 }, { regions: ["weur"], shards: 4, rate: 50, hits: 1 });
-  await run.warmUp();
+  await run.fillCaches();
   await run.clients(500);
   run.forget();
   await run.clients(500);
@@ -86,7 +86,7 @@ test("a busy edge serves most requests for popular objects, although each shard 
 
 test("a shard that serves only hits is billed for a small part of the time", async () => {
   const run = new Run({ start, isolates: 15 }, { regions: ["weur"], shards: 1, rate: 3, hits: 1 });
-  await run.warmUp();
+  await run.fillCaches();
   const { now } = run.time;
   await run.clients(100);
   expect(run.usage.activeMillis.shard / (run.time.now - now)).toBeLessThan(0.15);

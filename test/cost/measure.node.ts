@@ -41,7 +41,7 @@ export async function measure(start: StartIsolate, load: Load, edgeLeaseSeconds?
   const requests = (rate * (STEADY_AFTER + counted)) / 1000;
   const regional = (requests * Math.max(0, hits * (1 - near) - (1 - hits))) / COLOS.length;
   // Some data centres get more than their share of the visits.
-  await run.warmUp(Math.ceil(1.5 * regional) + 250);
+  await run.fillCaches(Math.ceil(1.5 * regional) + 250);
   await run.visits(STEADY_AFTER, counted);
   if (run.failed > 0) throw new Error(`${run.failed} requests failed`);
   const { requests: objectRequests, workerRequests, subrequests, activeMillis, rowsWritten, rowsRead } = run.usage;

@@ -50,7 +50,7 @@ export const COLOS = [
   "SYD",
   "GRU",
 ];
-/** Objects that are requested again and again; every data centre has them after `warmUp`. */
+/** Objects that are requested again and again; every data centre has them after `fillCaches`. */
 const POPULAR = 20;
 /** How long after a miss the same object is requested again in the same place, in milliseconds. */
 const AGAIN_AFTER = 2_000;
@@ -109,7 +109,7 @@ export class Run {
    * Puts the popular objects into every data centre, and `regional` others into every region. Each is requested twice,
    * because a first response is neither copied nor written to disk. Nothing of that is counted.
    */
-  async warmUp(regional = 0): Promise<void> {
+  async fillCaches(regional = 0): Promise<void> {
     const centres = this.#edges.slice(0, COLOS.length);
     const byRegion = new Map<string | null, string>();
     for (let index = 0; index < 2 * POPULAR; index++) {

@@ -17,7 +17,7 @@ const pageAt = (path) =>
   path.startsWith("/verify/") ? { takes: path.endsWith("0") ? 3_000 : 100, cacheControl: "no-store" } : { takes: 100 };
 
 /** A site whose files are stored. */
-async function warmSite(shards = 4) {
+async function cachedSite(shards = 4) {
   const site = await SlowSite.start(start, { shards, pageAt });
   for (const _ of ["scout", "fill"])
     await site.until(many(FILES, (file) => site.visit(`/file/${file}`, { after: 20 * file })));
@@ -51,7 +51,7 @@ describe.each([
   ["the shields", "shard:enam", 0.5, [800, 3_000, 4_500]],
 ])("calls to %s", (_, slow, there, delays) => {
   test.each(delays)("take %i ms longer: no request fails, and no link arrives twice", async (delay) => {
-    const site = await warmSite();
+    const site = await cachedSite();
     site.platform.delays = (name) => (name.startsWith(slow) ? [there * delay, (1 - there) * delay] : [0, 0]);
     expect(failed(await traffic(site))).toEqual([]);
     expect(linksOf(site).length).toBe(20);
@@ -93,7 +93,7 @@ test("a shard whose queue grows is still spared, and so is the origin", async ()
 });
 
 test("only the first two seconds' visitors wait for a shield that is lost without a sign", async () => {
-  const site = await warmSite(1);
+  const site = await cachedSite(1);
   site.platform.delays = (name) => [name.startsWith("shard:enam") ? 3_600_000 : 0, 0];
   const visits = await site.until(
     many(4, (link) => site.visit(`/verify/${link + 1}`, { from: "AMS", after: 1_500 * link })),
@@ -102,7 +102,7 @@ test("only the first two seconds' visitors wait for a shield that is lost withou
 });
 
 test("a region that is lost without a sign delays a cached page by two seconds, and any other by five", async () => {
-  const site = await warmSite();
+  const site = await cachedSite();
   site.platform.delays = (name) => [name.includes(":weur") ? 3_600_000 : 0, 0];
   const visits = ["/file/1", "/verify/1"].map((path, isolate) =>
     site.visit(path, { from: "AMS", isolate: isolate + 1 }),

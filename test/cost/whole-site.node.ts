@@ -22,7 +22,7 @@ export const SITE_URL = "https://www.site.test";
 /** What the edge does for the control API. */
 interface ForControl {
   explain(env: object, query: object, recordOf: () => undefined): Promise<unknown>;
-  warm(env: object, query: object, recordOf: () => undefined): Promise<unknown>;
+  prefetchUrl(env: object, query: object, recordOf: () => undefined): Promise<unknown>;
   purgedUrls(env: object, url: string): readonly string[];
 }
 
@@ -30,7 +30,7 @@ const [startScript, startApi] = await Promise.all([
   scriptOf<ForControl>(
     undefined,
     `export { explain } from "./edge/serve/explain/explain.worker.ts";
-     export { warm, purgedUrls } from "./edge/serve/warm.worker.ts";`,
+     export { prefetchUrl, purgedUrls } from "./edge/serve/prefetch.worker.ts";`,
   ),
   controlScript(),
 ]);
@@ -177,7 +177,7 @@ export class WholeSite {
     isolate.api ??= startApi(isolate.around);
     const edge = {
       explain: (query: object) => script.explain(env, query, ignore),
-      warm: (query: object) => script.warm(env, query, ignore),
+      prefetchUrl: (query: object) => script.prefetchUrl(env, query, ignore),
       purgedUrls: (url: string) => script.purgedUrls(env, url),
       ownCode: [],
     };

@@ -35,7 +35,7 @@ import { originPath } from "../../edge/request/rewrite.ts";
 import { readingsOf } from "../../edge/route/folded-path.ts";
 import { matchRoute } from "../../edge/route/match-route.ts";
 import { chooseRoute } from "../../edge/route/protected-route.ts";
-import { resolveOrigin } from "../../origin/resolve-origin.ts";
+import { resolveOrigin } from "../../origin/transport/resolve-origin.ts";
 import { CONFIGURATIONS } from "./configurations.ts";
 import { INHERITED, textOf } from "./inputs.ts";
 import { must, mustEqual, type Target, target } from "./target.ts";

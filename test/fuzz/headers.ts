@@ -28,7 +28,7 @@ import { normalizeSelecting, variantKey, varyOf } from "../../edge/http/vary.ts"
 import { deviceOf } from "../../edge/request/device.ts";
 import { forwardedHeaders } from "../../edge/request/forwarded.ts";
 import { alignedRange } from "../../edge/segments/segments.ts";
-import { framingOf } from "../../origin/framing.ts";
+import { framingOf } from "../../origin/transport/framing.ts";
 import { CONFIGURATIONS } from "./configurations.ts";
 import { INHERITED, textOf } from "./inputs.ts";
 import { must, mustEqual, type Target, target } from "./target.ts";

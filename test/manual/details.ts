@@ -68,7 +68,7 @@ export class Tracer {
   details(): this {
     this.property("detail", (object, path) => {
       const kind = kindOf(object);
-      const isError = propertyOf(object, "code") !== undefined || path.startsWith("edge/serve/warm");
+      const isError = propertyOf(object, "code") !== undefined || path.startsWith("edge/serve/prefetch");
       return !isError && (kind === undefined || OUTCOMES.includes(kind));
     });
     for (const { text } of this.#files)

@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 import { LIMITS } from "../../config/limits.ts";
 import { originSchema } from "../../config/schema/origin-schema.ts";
 import { UPLOAD_HEADS, UPLOAD_HEADS_OF_CLIENT } from "../../origin/admission/beginnings.ts";
+import { gatherUpload } from "../../origin/body/upload.worker.ts";
 import { OriginClient } from "../../origin/origin.ts";
 import type { OriginOutcome, OriginRequest } from "../../origin/ports.ts";
-import { gatherUpload } from "../../origin/upload.worker.ts";
 import { type FakeBody, originResponse, World } from "./world.ts";
 
 const body = { text: "slow" };

@@ -32,7 +32,7 @@ test.each([
     const { status, headers, text } = await platform.fetch(url, { method, ...(method === "POST" && { body: "a" }) });
     expect([status, headers["proxy-status"]]).toEqual([508, expect.stringContaining("proxy_loop_detected")]);
     if (method !== "HEAD") expect(text).toContain("origin's url");
-    // In each round, an edge may send the fetch on once (origin/own-host.worker.ts).
+    // In each round, an edge may send the fetch on once (origin/transport/own-host.worker.ts).
     const { pathname } = new URL(url);
     expect(platform.fetched.filter((fetched) => fetched.url.endsWith(pathname)).length).toBeLessThanOrEqual(4);
   }

@@ -1,5 +1,5 @@
 // A refill on a deployment, where counts travel from edges through shards to meters, and the platform rewrites
-// Accept-Encoding: the visitors' route and encodings are warm, and a deleted page fails no deployment.
+// Accept-Encoding: the visitors' route and encodings are cached, and a deleted page fails no deployment.
 
 import { expect, onTestFinished, test } from "vitest";
 import { register } from "../../control-plane/cli/commands/purge.node.ts";
@@ -12,7 +12,7 @@ const VISITS = [
   ["/page", { headers: { "x-app": "1", "accept-encoding": "gzip, deflate, br, zstd" } }],
 ] as const;
 
-test("a refill warms what visitors used, skips a deleted page once, and says what it may not know", async () => {
+test("a refill fetches what visitors used, skips a deleted page once, and says what it may not know", async () => {
   const origin = await startPlainOrigin();
   onTestFinished(() => origin.stop());
   const platform = await startPlatform({

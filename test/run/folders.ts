@@ -211,8 +211,8 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "cost/origin-figures",
     "cost/overloaded-origin",
   ],
-  "origin/object-path.ts": sites("seaweedfs"),
-  "origin/s3.worker.ts": sites("seaweedfs"),
+  "origin/bucket/object-path.ts": sites("seaweedfs"),
+  "origin/bucket/s3.worker.ts": sites("seaweedfs"),
 
   "test/bench/log/": [...below("bench/log", "log wait"), "bench/pages/pages"],
   "test/bench/pages/": ["bench/pages/pages"],

@@ -35,7 +35,7 @@ const LINES = [
   { kind: "ended", warm: 2, unstored: 0, passedOver: 0, failed: 0, bytes: 9, left: [], omitted: 0 },
 ];
 
-test("the README's example purges and warms, with nothing else installed", async () => {
+test("the README's example purges and prefetches, with nothing else installed", async () => {
   expect(readdirSync(join(folder, "node_modules")).filter((name) => !name.startsWith("."))).toEqual([
     "meridian-client",
   ]);

@@ -165,12 +165,12 @@ describe("text that the origin sends plain", () => {
     const cold = await get("/head", "br", {}, "HEAD");
     await get("/head", "br");
     const hit = await get("/head", "br");
-    const warm = await get("/head", "br", {}, "HEAD");
+    const cached = await get("/head", "br", {}, "HEAD");
     expect(hit.headers["content-length"]).toBe(`${hit.bytes.byteLength}`);
     for (const name of ["content-encoding", "etag", "vary", "content-type", "accept-ranges"]) {
-      expect([name, cold.headers[name], warm.headers[name]]).toEqual([name, hit.headers[name], hit.headers[name]]);
+      expect([name, cold.headers[name], cached.headers[name]]).toEqual([name, hit.headers[name], hit.headers[name]]);
     }
-    expect(warm.headers["content-length"]).toBe(hit.headers["content-length"]);
+    expect(cached.headers["content-length"]).toBe(hit.headers["content-length"]);
     // Nothing has been encoded yet, so the encoded length is unknown, and the uncompressed length would be wrong.
     expect(cold.headers["content-length"]).toBeUndefined();
   });

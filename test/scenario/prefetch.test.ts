@@ -1,5 +1,5 @@
-// A prefetch through a whole CDN of three regions: warmed objects are hits for the first client and cost the origin one
-// request each, and only configured URLs are fetched.
+// A prefetch through a whole CDN of three regions: prefetched objects are hits for the first client and cost the origin
+// one request each, and only configured URLs are fetched.
 
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -125,7 +125,7 @@ describe("a refill", () => {
     });
   });
 
-  test("warms each route, device, encoding and language that visitors used", async () => {
+  test("fetches each route, device, encoding and language that visitors used", async () => {
     const agent = (name: string) => ({ headers: { "user-agent": name } });
     const page = "?surrogate-key=variants&vary=Accept-Encoding,Accept-Language";
     const visits: Parameters<Running["visit"]>[] = [
@@ -163,13 +163,13 @@ describe("a prefetch", () => {
     expect(await cdn.originRequests("/products/1")).toBe(1);
   });
 
-  test("warms only the named regions", async () => {
+  test("fills only the named regions", async () => {
     await prefetch({ urls: [url("/products/3")], regions: ["apac"] });
     expect(cacheStatusOf(await cdn.visit("/products/3", "JP", BROWSER))).toMatch(HIT);
     expect(cacheStatusOf(await cdn.visit("/products/3", "DE", BROWSER))).toContain("meridian-shard;fwd=uri-miss");
   });
 
-  test("for clients from a place warms the region that serves them", async () => {
+  test("for clients from a place fills the region that serves them", async () => {
     const lines = await prefetch({ urls: [url("/products/4")], from: "JP" });
     expect(lines[1]).toMatchObject({ kind: "visited", region: "apac", stored: true });
   });
@@ -182,7 +182,7 @@ describe("a prefetch", () => {
     expect(await cdn.originRequests("/account/me")).toBe(0);
   });
 
-  test("after a purge counts only newer responses as warm", async () => {
+  test("after a purge counts only newer responses as cached", async () => {
     await prefetch({ urls: [url("/products/5")] });
     const before = await cdn.visit("/products/5", "JP", BROWSER);
     await cdn.request(`${cdn.cluster.origin?.url}/admin/products/5`, { method: "POST" });
@@ -239,14 +239,14 @@ describe("a prefetch", () => {
     expect(lines[1]).toMatchObject({ kind: "visited", detail: expect.stringContaining(detail) });
   });
 
-  test("counts a page as warm whose lifetime is for Meridian alone", async () => {
+  test("counts a page as cached whose lifetime is for Meridian alone", async () => {
     const lines = await prefetch({
       urls: [url("/site/own?cache-control=max-age=0&etag=%221%22&meridian-cdn-cache-control=max-age=60")],
     });
     expect(lines.at(-1)).toMatchObject({ warm: 3 });
   });
 
-  test("of a sitemap warms the URLs of its own host and of its origin, through the CDN", async () => {
+  test("of a sitemap fetches the URLs of its own host and of its origin, through the CDN", async () => {
     const { port } = site.address() as AddressInfo;
     const listed = [url("/site/a?b=1&amp;c=2"), `http://127.0.0.1:${port}/site/b`, `http://localhost:${port}/site/c`];
     sitemaps = {

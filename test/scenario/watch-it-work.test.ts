@@ -198,7 +198,7 @@ const CONTROL_RUNS: readonly (readonly Control[])[] = [
       prints: /"path":"\/products\/\d+"/,
     },
     {
-      // The pages are those that experiment 5 has warmed.
+      // The pages are those that experiment 5 has prefetched.
       name: "with the page's setting for LRU, the files displace all pages from memory",
       experiment: 6,
       edits: [["config/meridian.config.ts", "defineConfig(example)", LRU_CALL]],

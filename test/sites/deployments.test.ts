@@ -49,7 +49,7 @@ async function deploy(build: number): Promise<string[]> {
   await run(process.execPath, [vite, "build", "--outDir", nginx.root, "--emptyOutDir"], { cwd: folder });
   const paths = (await readdir(join(nginx.root, "assets"))).map((name) => `/assets/${name}`);
   const words = SHIP.replace("https://www.example.com", cdn.url).split(" ");
-  // The command fails unless everything is warm.
+  // The command fails unless everything is cached.
   await cdn.command(...words.map((word) => (word === "dist" ? nginx.root : word)), "--refill", "200");
   return paths;
 }

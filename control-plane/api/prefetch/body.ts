@@ -123,10 +123,10 @@ function whyMalformed(lines: readonly (readonly [name: string, value: string])[]
   return name === undefined ? undefined : `${name} must have a value of printable ASCII, on one line`;
 }
 
-// A prefetch accepts only hosts that this deployment serves: warming any other would only store one site's pages under
-// another name. The hosts that the platform routes to a deployed Worker are unknown here, so a route for every host
-// accepts all of them. **Decided: a local run serves the hosts in its configuration, and any name on one of its own
-// ports.** Names that a machine's hosts file maps to it are for tests; a host on another port belongs to another
+// A prefetch accepts only hosts that this deployment serves: prefetching any other would only store one site's pages
+// under another name. The hosts that the platform routes to a deployed Worker are unknown here, so a route for every
+// host accepts all of them. **Decided: a local run serves the hosts in its configuration, and any name on one of its
+// own ports.** Names that a machine's hosts file maps to it are for tests; a host on another port belongs to another
 // server.
 
 /** Returns why this deployment does not serve a normalized URL's host; undefined if it does. */

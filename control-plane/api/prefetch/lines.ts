@@ -96,7 +96,7 @@ export const prefetchLineSchema = z
 
 export type PrefetchLine = z.output<typeof prefetchLineSchema>;
 
-/** What was warmed and what was not. Each count is of visits: one URL in one region. */
+/** What was prefetched and what was not. Each count is of visits: one URL in one region. */
 export const prefetchResultSchema = z
   .strictObject({
     urls: count.meta({ description: "URLs, including those of sitemaps" }),

@@ -2,8 +2,8 @@
 // (../prefetch.worker.ts), and tests provide fakes.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
+import type { Chunks, Prefetched, PrefetchQuery } from "../../../config/runtime/prefetch.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
-import type { Chunks, Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
 import type { PrefetchLine } from "./lines.ts";
 
 /** A validated request, with normalized URLs. */
@@ -12,7 +12,9 @@ export interface Prefetch {
   readonly sitemap?: string;
   /** How many of the sitemap's entries earlier requests have handled. */
   readonly skip?: number;
-  /** The regions to warm. If undefined, each URL is warmed in the region that would serve a client at `from`. */
+  /**
+   * The regions to prefetch in. If undefined, each URL is prefetched in the region that would serve a client at `from`.
+   */
   readonly regions: readonly RegionId[] | undefined;
   readonly from?: string;
   readonly after?: string;
@@ -21,7 +23,7 @@ export interface Prefetch {
 }
 
 export interface PrefetchPorts {
-  warm(query: WarmQuery): Promise<Warmed>;
+  prefetchUrl(query: PrefetchQuery): Promise<Prefetched>;
   /** The text of a sitemap, decompressed if needed. Throws `InvalidSitemap` if the body is not text. */
   textOf(content: Chunks): AsyncIterable<string>;
   /** Whether the token may request this URL. */

@@ -2,8 +2,8 @@
 // the site by its own host, or by a public one that this deployment does not serve, as in a local run. Every result has
 // the host that the caller requested, so nothing that an origin writes can direct a prefetch to another site.
 
+import type { Prefetched, PrefetchQuery } from "../../../config/runtime/prefetch.ts";
 import { normalizeUrl, pathStart, withTarget, writtenTarget } from "../../../config/runtime/url/normal-url.ts";
-import type { Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
 import type { PrefetchPorts } from "./ports.ts";
 
 /** The maximum number of redirects to follow from one URL or sitemap. */
@@ -53,24 +53,24 @@ export function publicHostOf(urls: readonly string[], ports: PrefetchPorts): str
 /** The last response of a chain of redirects. That is itself a redirect if its target is outside the site. */
 export interface Followed {
   readonly url: string;
-  readonly warmed: Warmed;
+  readonly prefetched: Prefetched;
 }
 
 /** Requests a URL, and the targets of its redirects within the site. A chain without an end is a failure. */
-export async function warmFollowing(query: WarmQuery, ports: PrefetchPorts): Promise<Followed> {
+export async function prefetchFollowing(query: PrefetchQuery, ports: PrefetchPorts): Promise<Followed> {
   const requested = new Set<string>();
   for (let { url } = query; ; ) {
     requested.add(url);
-    const warmed = await ports.warm({ ...query, url });
-    if (warmed.kind !== "answered" || warmed.redirect === undefined) return { url, warmed };
-    const { redirect, originHosts = [] } = warmed;
+    const prefetched = await ports.prefetchUrl({ ...query, url });
+    if (prefetched.kind !== "answered" || prefetched.redirect === undefined) return { url, prefetched };
+    const { redirect, originHosts = [] } = prefetched;
     // If a sitemap (`keep` is set) redirects to a host that is not served here, that is taken for the site's public
     // name. A page's redirect may really leave the site.
     const publicHost = query.keep === undefined ? undefined : publicHostOf([redirect], ports);
     const next = onSite(redirect, { url, otherNames: originHosts.concat(publicHost ?? []) }, ports);
-    if (next.kind !== "url") return { url, warmed };
+    if (next.kind !== "url") return { url, prefetched };
     if (requested.has(next.url) || requested.size > PREFETCH_REDIRECTS) {
-      return { url, warmed: { kind: "failed", detail: `its redirects do not end; the last leads to ${redirect}` } };
+      return { url, prefetched: { kind: "failed", detail: `its redirects do not end; the last leads to ${redirect}` } };
     }
     url = next.url;
   }

@@ -5,7 +5,7 @@
 import { LIMITS } from "../../../config/limits.ts";
 import type { PrefetchLine, Unread } from "./lines.ts";
 import type { Prefetch, PrefetchPorts } from "./ports.ts";
-import { onSite, publicHostOf, type WrittenIn, warmFollowing } from "./site-urls.ts";
+import { onSite, prefetchFollowing, publicHostOf, type WrittenIn } from "./site-urls.ts";
 import { InvalidSitemap, type Sitemap, SitemapReader } from "./sitemap.ts";
 
 /** The maximum number of sitemaps that one request reads, including indexes. */
@@ -76,14 +76,14 @@ type FetchedSitemap =
 
 async function fetchSitemap(first: string, skip: number, { wanted, ports }: SitemapReading): Promise<FetchedSitemap> {
   const { from, after } = wanted;
-  const { url, warmed } = await warmFollowing({ url: first, keep: true, from, after }, ports);
+  const { url, prefetched } = await prefetchFollowing({ url: first, keep: true, from, after }, ports);
   const invalid = (detail: string): FetchedSitemap => ({
     kind: "invalid",
     detail: url === first ? detail : `after a redirect to ${url}, ${detail}`,
   });
-  if (warmed.kind === "passed-over") return invalid(`it may not be requested: ${warmed.reason}`);
-  if (warmed.kind !== "answered") return invalid(warmed.detail);
-  const { status, redirect, content, originHosts = [] } = warmed;
+  if (prefetched.kind === "passed-over") return invalid(`it may not be requested: ${prefetched.reason}`);
+  if (prefetched.kind !== "answered") return invalid(prefetched.detail);
+  const { status, redirect, content, originHosts = [] } = prefetched;
   if (redirect !== undefined) return invalid(`it redirects to ${redirect}, outside its site or the token's limits`);
   if (content === undefined) return invalid(`the response has status ${status}`);
   const reader = new SitemapReader(skip, LIMITS.prefetchUrls);

@@ -1,4 +1,4 @@
-# A GitHub Action for the end of a deployment: purges what changed, waits until no node can serve anything older, then warms the caches.
+# A GitHub Action for the end of a deployment: purges what changed, waits until no node can serve anything older, then prefetches.
 # It runs from this repository as it is: the script needs no installation, unless an input is a table.
 
 name: Purge and warm Meridian

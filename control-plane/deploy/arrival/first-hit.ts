@@ -40,7 +40,7 @@ const isHit = (response: SeenResponse | NoResponse): boolean =>
 async function repeat(url: URL, destination: Destination, ports: HitPorts): Promise<SeenResponse | NoResponse> {
   for (let [tries, waits] = [0, 0]; ; ) {
     const response = await ports.visit(url, { accept: BROWSER_ACCEPT[destination][0] });
-    // Retries, because a new isolate needs more processor time than a warm one.
+    // Retries, because a new isolate needs more processor time than a used one.
     if ("status" in response && limitOfResponse(response) === "processor-time" && ++tries < TRIES) continue;
     if (!("status" in response) || response.status !== 200 || isHit(response)) return response;
     const isStarting = missCauseOf(response) === "cut-off";

@@ -19,8 +19,8 @@ import type { Checkpoint, EventLog, LogBase, Remembered } from "./log.ts";
 import { TextParts } from "./parts.worker.ts";
 
 /**
- * How many audit entries a hub keeps of each kind: changes other than purges, refused requests, and warming. That is
- * years of a team's work, or a week of an attack. They have their own table, so purges cannot displace them.
+ * How many audit entries a hub keeps of each kind: changes other than purges, refused requests, and prefetching. That
+ * is years of a team's work, or a week of an attack. They have their own table, so purges cannot displace them.
  */
 export const AUDIT_ENTRIES = 10_000;
 /** The size of the groups in which purge records are stored. Each group is parsed at once, and billed as one row. */

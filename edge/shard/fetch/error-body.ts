@@ -4,7 +4,7 @@
 
 import type { After } from "../../../config/runtime/time/timers.ts";
 import { KiB, MiB, millis } from "../../../config/runtime/units.ts";
-import { readAhead } from "../../../origin/read-ahead.ts";
+import { readAhead } from "../../../origin/body/read-ahead.ts";
 import { flightMemory, type Hold } from "../../body/flight-memory.ts";
 import type { Body, ByteSource } from "../../body/source.ts";
 

@@ -1,4 +1,4 @@
-// Keeps the cache warm when a region's number of shards changes. Say /a moves from shard 1 to shard 5. Shard 1 forwards
+// Keeps the cache full when a region's number of shards changes. Say /a moves from shard 1 to shard 5. Shard 1 forwards
 // requests for /a to shard 5. On a miss, shard 5 requests shard 1's stored response before it fetches from the next
 // tier. Likewise, a replica of a hot key (../request/hot-keys.ts) fetches from the key's owner. A response from another
 // shard retains its age and its `seen`.

@@ -118,7 +118,7 @@ async function call(bench: Workbench, path: string, expected: RegExp, body?: obj
   return text;
 }
 
-/** The mean of three requests to the control API, after one that warms it up. */
+/** The mean of three requests to the control API, after one that is not counted. */
 const api = (path: string, expected: RegExp, body?: (bench: Workbench, size: number) => object): Work =>
   running(async (bench, size) => {
     await call(bench, path, expected, body?.(bench, 1));

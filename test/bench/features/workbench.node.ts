@@ -127,7 +127,7 @@ export class Workbench {
     rmSync(join(this.project.folder, ".meridian"), { recursive: true, force: true });
   }
 
-  /** Starts the local run with the usual routes, unless it is running. Visits warm it up. */
+  /** Starts the local run with the usual routes, unless it is running. Visits prepare it. */
   async up(code: Code = "plain"): Promise<void> {
     if (this.#running === code) return;
     await this.stopServers();

@@ -31,7 +31,7 @@ export interface Step {
   readonly files: readonly Logged[];
   /** The first step of a visit opens its connection. */
   readonly isFirst: boolean;
-  /** Robots and the first fifth of the log only warm the caches. */
+  /** Robots and the first fifth of the log only fill the caches. */
   readonly isCounted: boolean;
 }
 
@@ -71,7 +71,7 @@ export function trafficOf(logged: readonly Logged[], options: TrafficOptions): T
     Math.max(ttlSeconds, FILE_TTL_SECONDS),
     cachesPages ? ttlSeconds : undefined,
   );
-  const warmAt = logged[Math.floor(logged.length / 5)]?.at ?? 0;
+  const countsFrom = logged[Math.floor(logged.length / 5)]?.at ?? 0;
   const chance = new Chances(1).of("places");
   const steps = visits.flatMap((visit): Step[] => {
     const [first] = visit;
@@ -82,7 +82,7 @@ export function trafficOf(logged: readonly Logged[], options: TrafficOptions): T
       at: Math.round(first.at / denser) + group.request.at - first.at,
       colo,
       isFirst: group.request === first,
-      isCounted: isBrowser(first) && group.request.at >= warmAt,
+      isCounted: isBrowser(first) && group.request.at >= countsFrom,
     }));
   });
   return { site, steps: steps.sort((one, other) => one.at - other.at) };

@@ -61,7 +61,7 @@ test.each([
   ["the first fifth of a log", Array.from({ length: 5 }, () => undefined), [false, true, true, true, true]],
   ["a robot", ["Mozilla/5.0", "Mozilla/5.0 (Googlebot)", "curl/8", "-"], [true, false, false, false]],
   ["nobody in a short log without agents", ["-", "-"], [true, true]],
-])("%s only warms the caches", (_, agents, counted) => {
+])("%s only fills the caches", (_, agents, counted) => {
   const log = agents.map((agent, second) => get(second, "FRA", "/a.png", { agent }));
   expect(traffic(log).steps.map(({ isCounted }) => isCounted)).toEqual(counted);
 });

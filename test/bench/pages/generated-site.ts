@@ -48,7 +48,7 @@ interface View extends Pick<Step, "at" | "colo" | "isFirst" | "isCounted"> {
   readonly files: readonly string[];
 }
 
-/** That many visits from `audience`, `apartSeconds` apart on average. The first third only warms the caches. */
+/** That many visits from `audience`, `apartSeconds` apart on average. The first third only fills the caches. */
 export function generatedVisits(
   visits: number,
   audience: Audience,

@@ -23,16 +23,16 @@ async function* byteByByte(bytes: Uint8Array) {
   for (const byte of bytes) yield Uint8Array.of(byte);
 }
 
-test("URLs are warmed in all regions of the deployment, unless some are named", async () => {
+test("URLs are prefetched in all regions of the deployment, unless some are named", async () => {
   const world = await Deployment.start();
   const response = await postPrefetch(world, { urls: ["https://shop.example/a", "https://SHOP.example:443/a"] });
   expect([response.status, response.headers.get("content-type")]).toEqual([200, "application/jsonl"]);
   const lines = await linesOf(response);
   expect(lines[0]).toEqual({ kind: "began", urls: 1, regions: 3, visits: 3 });
   expect(lines.at(-1)).toMatchObject({ kind: "ended", warm: 3, left: [] });
-  expect(world.warmed.map(({ region }) => region)).toEqual(["enam", "weur", "apac"]);
+  expect(world.prefetched.map(({ region }) => region)).toEqual(["enam", "weur", "apac"]);
   await linesOf(await postPrefetch(world, { urls: ["https://shop.example/a"], regions: ["apac"] }));
-  expect(world.warmed.at(-1)).toEqual({ url: "https://shop.example/a", region: "apac" });
+  expect(world.prefetched.at(-1)).toEqual({ url: "https://shop.example/a", region: "apac" });
 });
 
 test.each<[string, (text: string) => Buffer]>([
@@ -42,18 +42,18 @@ test.each<[string, (text: string) => Buffer]>([
 ])("a sitemap in %s is read", async (_what, encode) => {
   const world = await Deployment.start();
   const sitemap = "<urlset><url><loc>https://shop.example/b</loc></url></urlset>";
-  const usual = world.warming;
-  world.warming = (query) => {
-    const warmed = usual(query);
-    return query.keep === undefined || warmed.kind !== "answered"
-      ? warmed
-      : { ...warmed, content: byteByByte(encode(sitemap)) };
+  const usual = world.respondToPrefetch;
+  world.respondToPrefetch = (query) => {
+    const prefetched = usual(query);
+    return query.keep === undefined || prefetched.kind !== "answered"
+      ? prefetched
+      : { ...prefetched, content: byteByByte(encode(sitemap)) };
   };
   const lines = await linesOf(
     await postPrefetch(world, { sitemap: "https://shop.example/sitemap.xml.gz", regions: ["weur"] }),
   );
   expect(lines.map(({ kind }) => kind)).toEqual(["sitemap", "began", "visited", "ended"]);
-  expect(world.warmed.at(-1)?.url).toBe("https://shop.example/b");
+  expect(world.prefetched.at(-1)?.url).toBe("https://shop.example/b");
 });
 
 test.each<[string, Uint8Array]>([
@@ -63,8 +63,8 @@ test.each<[string, Uint8Array]>([
   ["what is packed but not whole", gzipSync("https://shop.example/b").subarray(0, -9)],
 ])("%s is reported as no sitemap, and the prefetch continues", async (_what, content) => {
   const world = await Deployment.start();
-  const usual = world.warming;
-  world.warming = (query) => ({ ...usual(query), content: byteByByte(content) }) as ReturnType<typeof usual>;
+  const usual = world.respondToPrefetch;
+  world.respondToPrefetch = (query) => ({ ...usual(query), content: byteByByte(content) }) as ReturnType<typeof usual>;
   const lines = await linesOf(
     await postPrefetch(world, { sitemap: "https://shop.example/s.xml", urls: ["https://shop.example/"] }),
   );
@@ -77,10 +77,10 @@ test.each([
   [51, { kind: "no-sitemap", detail: expect.stringContaining("more than 52428800 bytes") }],
 ])("a sitemap that unpacks to %i MiB gives %j", async (size, line) => {
   const world = await Deployment.start();
-  const usual = world.warming;
+  const usual = world.respondToPrefetch;
   const comments = `<!--${" ".repeat(1_017)}-->`.repeat(size * 1_024);
   const packed = gzipSync(`<urlset>${comments}<url><loc>https://shop.example/b</loc></url></urlset>`, { level: 1 });
-  world.warming = (query) => ({ ...usual(query), content: new Blob([packed]).stream() });
+  world.respondToPrefetch = (query) => ({ ...usual(query), content: new Blob([packed]).stream() });
   expect((await linesOf(await postPrefetch(world, { sitemap: "https://shop.example/s.xml.gz" })))[0]).toMatchObject(
     line,
   );
@@ -91,17 +91,17 @@ test("a prefetch ends by itself after its client disconnects", async () => {
   const response = await postPrefetch(world, { urls: ["https://shop.example/a", "https://shop.example/b"] });
   await response.body?.cancel();
   await Promise.all(world.background);
-  expect(world.warmed).toHaveLength(6);
+  expect(world.prefetched).toHaveLength(6);
   expect(world.log).toEqual([]);
 });
 
 describe("a token that is limited to hosts", () => {
-  test("warms URLs there", async () => {
+  test("prefetches URLs there", async () => {
     const world = await Deployment.start();
     expect((await postPrefetch(world, { urls: ["https://shop.example/"] }, "shop")).status).toBe(200);
   });
 
-  test("warms nothing elsewhere, and gets the list of URLs outside its hosts", async () => {
+  test("prefetches nothing elsewhere, and gets the list of URLs outside its hosts", async () => {
     const world = await Deployment.start();
     const body = { urls: ["https://shop.example/", "https://a.example/"], sitemap: "https://b.example/s.xml" };
     const response = await postPrefetch(world, body, "shop");
@@ -110,12 +110,12 @@ describe("a token that is limited to hosts", () => {
       code: "host-not-allowed",
       errors: [{ pointer: "/urls/1" }, { pointer: "/sitemap" }],
     });
-    expect(world.warmed).toEqual([]);
+    expect(world.prefetched).toEqual([]);
   });
 });
 
 test.each<[string, unknown, string]>([
-  ["nothing to warm", {}, ""],
+  ["nothing to prefetch", {}, ""],
   ["no URL", { urls: ["/a"] }, "/urls/0"],
   ["a file", { sitemap: "file:///etc/passwd" }, "/sitemap"],
   ["a region that is none", { urls: ["https://a.example/"], regions: ["moon"] }, "/regions/0"],
@@ -129,5 +129,5 @@ test.each<[string, unknown, string]>([
   const response = await postPrefetch(world, body);
   expect(response.status).toBe(422);
   expect(await response.json()).toMatchObject({ code: "invalid-body", errors: [{ pointer }] });
-  expect(world.warmed).toEqual([]);
+  expect(world.prefetched).toEqual([]);
 });

@@ -3,8 +3,8 @@
 
 import { describe, expect, test } from "vitest";
 import { type PopularUrl, tagCode } from "../../../config/runtime/metrics/popular-urls.ts";
+import type { Prefetched, PrefetchQuery } from "../../../config/runtime/prefetch.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import type { Warmed, WarmQuery } from "../../../config/runtime/warming.ts";
 import { keySetSchema, receiptSchema } from "../../../control-plane/api/schemas.ts";
 import { MeridianClient } from "../../../control-plane/client/client.web.ts";
 import { checkSignature } from "../../../control-plane/operations/receipt-signature.node.ts";
@@ -33,7 +33,7 @@ async function site(changes: Parameters<typeof Deployment.start>[0] = {}): Promi
 const purged = async (world: Deployment, body: object, as?: keyof typeof TOKENS) =>
   receiptSchema.parse(await (await world.purge(body, as)).json());
 const visitsIn = (world: Deployment): string[] =>
-  world.warmed.map(({ url, region }) => `${region} ${url.replace(SHOP, "")}`).sort();
+  world.prefetched.map(({ url, region }) => `${region} ${url.replace(SHOP, "")}`).sort();
 const POST_A = ["apac /blog/a?y=2&x=1", "weur /blog/a?y=2&x=1"];
 
 describe("a refill fetches the most requested matching URLs, in the regions that had requests for them", () => {
@@ -51,7 +51,7 @@ describe("a refill fetches the most requested matching URLs, in the regions that
     const world = await site();
     const { id, refill } = await purged(world, body);
     expect(visitsIn(world)).toEqual(visits.toSorted());
-    expect(world.warmed.filter(({ after }) => after !== id)).toEqual([]);
+    expect(world.prefetched.filter(({ after }) => after !== id)).toEqual([]);
     expect(refill?.warm).toBe("refill" in body ? visits.length : undefined);
   });
 });
@@ -71,7 +71,7 @@ test("a quiet site's single requests count for a day, and recent ones count more
   world.time = epochMillis(world.time + 23 * HOUR);
   world.requested("weur", [page("/now", 1)]);
   await purged(world, { everything: true, refill: 9 });
-  expect(world.warmed.splice(0).map(({ url }) => url)).toEqual([`${SHOP}/now`, `${SHOP}/rush`, `${SHOP}/morning`]);
+  expect(world.prefetched.splice(0).map(({ url }) => url)).toEqual([`${SHOP}/now`, `${SHOP}/rush`, `${SHOP}/morning`]);
   world.time = epochMillis(world.time + 2 * HOUR);
   await purged(world, { everything: true, refill: 9 });
   expect(visitsIn(world)).toEqual(["weur /now", "weur /rush"]);
@@ -81,13 +81,13 @@ test("a URL is fetched for each country in its keys, and must get the type that 
   const world = await Deployment.start();
   world.requested("weur", [page("/", 1, { country: "DE", type: "text/html" }), page("/", 1, { country: "FR" })]);
   expect((await purged(world, { everything: true, refill: 1 })).refill).toMatchObject({ urls: 1, warm: 2 });
-  expect(world.warmed.map(({ from, like }) => [from, like])).toEqual([
+  expect(world.prefetched.map(({ from, like }) => [from, like])).toEqual([
     ["DE", { type: "text/html" }],
     ["FR", {}],
   ]);
 });
 
-test("a region makes twenty requests at a time, and no warmer more than five", async () => {
+test("a region makes twenty requests at a time, and no refiller more than five", async () => {
   const world = await Deployment.start();
   world.requested(
     "weur",
@@ -106,12 +106,12 @@ const withToken = async (world: Deployment, rights: object, body: object) => {
   return receiptSchema.parse(await response.json()).refill;
 };
 
-function stubWarming(world: Deployment, change: (query: WarmQuery) => Partial<Warmed>): void {
-  const usual = world.warming;
-  world.warming = (query) => ({ ...usual(query), ...change(query) }) as Warmed;
+function stubPrefetch(world: Deployment, change: (query: PrefetchQuery) => Partial<Prefetched>): void {
+  const usual = world.respondToPrefetch;
+  world.respondToPrefetch = (query) => ({ ...usual(query), ...change(query) }) as Prefetched;
 }
 
-test.each<[Partial<Warmed>, string]>([
+test.each<[Partial<Prefetched>, string]>([
   [{ status: 404 }, "gone"],
   [{ status: 400 }, "gone"],
   [{ status: 301, stored: true }, "moved"],
@@ -128,7 +128,7 @@ test.each<[Partial<Warmed>, string]>([
   const world = await Deployment.start();
   const offer = page("/offer", 5, { country: "DE", route: "german", variant: "accept-encoding:\n" });
   world.requested("weur", [offer, page("/", 1)]);
-  stubWarming(world, ({ url }) => (url === offer.url ? change : {}));
+  stubPrefetch(world, ({ url }) => (url === offer.url ? change : {}));
   const refill = async () => (await purged(world, { everything: true, refill: 9 })).refill;
   const skipped = [{ url: offer.url, region: "weur", reason }];
   expect(await refill()).toMatchObject({ warm: 1, passedOver: 1, failed: 0, failures: [], skipped });
@@ -138,26 +138,26 @@ test.each<[Partial<Warmed>, string]>([
 });
 
 describe("a URL with several variants", () => {
-  const variants = async (change: (query: WarmQuery) => Partial<Warmed>) => {
+  const variants = async (change: (query: PrefetchQuery) => Partial<Prefetched>) => {
     const world = await Deployment.start();
     world.requested("weur", [page("/", 1, { variant: "rare" }), page("/", 5, { variant: "usual" }), page("/b", 1)]);
-    stubWarming(world, change);
+    stubPrefetch(world, change);
     return { world, refill: (await purged(world, { everything: true, refill: 9 })).refill };
   };
 
   test("counts once, and its variants are checked after all are fetched", async () => {
     const { world, refill } = await variants(() => ({}));
     expect(refill).toMatchObject({ urls: 2, warm: 2 });
-    expect(world.warmed.map(({ variant }) => variant)).toEqual(["usual", undefined, "rare", "usual", "rare"]);
+    expect(world.prefetched.map(({ variant }) => variant)).toEqual(["usual", undefined, "rare", "usual", "rare"]);
   });
 
-  test("is not warm if one fails, also in the check", async () => {
+  test("is not cached if one fails, also in the check", async () => {
     let usual = 0;
     const { refill } = await variants(({ variant }) => (variant === "usual" && ++usual > 1 ? { status: 500 } : {}));
     expect(refill).toMatchObject({ warm: 1, failed: 1 });
   });
 
-  test("is not warm if one is skipped, and only that one is forgotten", async () => {
+  test("is not cached if one is skipped, and only that one is forgotten", async () => {
     const { world, refill } = await variants(({ variant }) => (variant === "rare" ? { status: 406 } : {}));
     expect(refill).toMatchObject({ warm: 1, passedOver: 1 });
     const known = world.meter("weur").ledger.popular(world.time);
@@ -179,7 +179,7 @@ test("a refill on a deployment says for how long before its purge it may not kno
 });
 
 describe("popular URLs are visitors' data", () => {
-  test.each<Partial<Warmed>>([
+  test.each<Partial<Prefetched>>([
     { status: 500 },
     { status: 404 },
     { stored: false, cause: "settling" },
@@ -188,7 +188,7 @@ describe("popular URLs are visitors' data", () => {
     const shown = async (scopes: string[]): Promise<string> => {
       const world = await Deployment.start();
       world.requested("weur", [page("/album?share=secret", 1)]);
-      stubWarming(world, () => change);
+      stubPrefetch(world, () => change);
       return JSON.stringify(await withToken(world, { scopes }, { everything: true, refill: 1 }));
     };
     const hidden = await shown(["purge"]);
@@ -211,21 +211,21 @@ test("a dry run and a refused purge fetch nothing, and a bad count purges nothin
   expect((await world.purge({ everything: true, refill: 9, dryRun: true })).status).toBe(200);
   expect((await world.purge({ everything: true, refill: 9 }, "shop")).status).toBe(403);
   for (const refill of [0, 1.5, 1_001, "9"]) expect((await world.purge({ everything: true, refill })).status).toBe(422);
-  expect([world.warmed, world.hub("weur").commands]).toEqual([[], []]);
+  expect([world.prefetched, world.hub("weur").commands]).toEqual([[], []]);
 });
 
-describe("the purge holds, and the result names what is not warm", () => {
+describe("the purge holds, and the result names what is not cached", () => {
   const everything = { everything: true, keepImmutable: true, refill: 1 };
 
-  test.each<[Partial<Warmed> | undefined, string]>([
+  test.each<[Partial<Prefetched> | undefined, string]>([
     [{ status: 503 }, "weur responded with status 503"],
     [{ status: 429 }, "weur responded with status 429"],
     [{ stored: false, cause: "settling" }, "not stored"],
     [undefined, "not fetched within the limits of a refill"],
   ])("after the visit %j", async (change, detail) => {
     const world = await site();
-    const usual = world.warming;
-    world.warming = (query) => (change && { ...usual(query), ...change }) as Warmed;
+    const usual = world.respondToPrefetch;
+    world.respondToPrefetch = (query) => (change && { ...usual(query), ...change }) as Prefetched;
     const receipt = await purged(world, everything);
     expect(receipt.refill).toMatchObject({ warm: 0, failures: [{ detail: expect.stringContaining(detail) }] });
     expect(world.meter("weur").ledger.popular(world.time)).toHaveLength(4);
@@ -240,8 +240,8 @@ describe("the purge holds, and the result names what is not warm", () => {
     expect(refill).toMatchObject({ warm: 1, failed: 1, failures: [{ url: "*", region: "apac" }] });
   });
 
-  test("if a region's warmer is lost", async () => {
-    const world = await site({ warmer: () => ({ fetch: () => Promise.reject(new TypeError("lost")) }) });
+  test("if a region's refiller is lost", async () => {
+    const world = await site({ refiller: () => ({ fetch: () => Promise.reject(new TypeError("lost")) }) });
     const { refill } = await purged(world, everything);
     expect(refill?.failures).toEqual([{ url: `${SHOP}/`, region: "weur", detail: "weur cannot be reached" }]);
   });
@@ -250,7 +250,7 @@ describe("the purge holds, and the result names what is not warm", () => {
     const world = await site();
     const refill = await withToken(world, { tags: ["blog"] }, { tags: ["blog"], refill: 9 });
     expect(refill?.failures).toEqual([{ url: "*", detail: expect.stringContaining("may not request 1 of") }]);
-    expect(world.warmed).toEqual([]);
+    expect(world.prefetched).toEqual([]);
   });
 });
 
@@ -270,7 +270,7 @@ describe("the client", () => {
     const client = clientOf(world);
     const [first, second] = [await client.purge({ hosts: ["shop.example"] }), await client.purge({ urls: [SHOP] })];
     expect(await client.refill([first.id, second.id], 2)).toMatchObject({ urls: 2, warm: 2, failures: [] });
-    expect(world.warmed.map(({ after }) => after)).toEqual([first.id, second.id]);
+    expect(world.prefetched.map(({ after }) => after)).toEqual([first.id, second.id]);
   });
 
   test("returns the receipt with the refill's result, also if that request fails", async () => {
@@ -284,6 +284,6 @@ describe("the client", () => {
     const world = await site();
     await expect(clientOf(world).purge({ everything: true, refill: 0 })).rejects.toThrow("from 1 to 1000");
     expect((await clientOf(world).refill(["weur.abcd12.7"], 9)).failures[0]?.detail).toContain("no hub has a purge");
-    expect([world.hub("weur").commands, world.warmed]).toEqual([[], []]);
+    expect([world.hub("weur").commands, world.prefetched]).toEqual([[], []]);
   });
 });

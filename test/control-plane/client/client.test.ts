@@ -201,7 +201,7 @@ describe("a prefetch", () => {
     const after = "weur.abcd12.1";
     const { value } = await outcomeOf(clientAs("prefetch").prefetch({ urls: URLS, regions: ["weur"], after }));
     expect(value).toMatchObject({ urls: 2, regions: 1, warm: 2, failed: 0, bytes: 200, failures: [] });
-    expect(world.warmed).toMatchObject([{ after }, { after }]);
+    expect(world.prefetched).toMatchObject([{ after }, { after }]);
   });
 
   test("is repeated if the response breaks off, and for URLs that are left", async () => {

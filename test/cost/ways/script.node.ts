@@ -1,4 +1,4 @@
-// The deployed script on virtual time, with what only these stories need: warming, own code, and restarts.
+// The deployed script on virtual time, with what only these stories need: prefetching, own code, and restarts.
 
 import type { Loaded, ObjectClass, StartIsolate } from "../isolate.node.ts";
 import { replaceModule, scriptOf } from "../isolate.node.ts";
@@ -19,7 +19,7 @@ interface Handler {
 }
 
 interface MoreExports {
-  warm(env: object, query: object, recordOf: () => undefined): Promise<unknown>;
+  prefetchUrl(env: object, query: object, recordOf: () => undefined): Promise<unknown>;
   forOwnCode(meridian: Handler, platform: object): Handler;
   inFrontOf(meridian: Handler, imported: Handler, own: object, platform: object): Handler;
 }
@@ -31,7 +31,7 @@ export const plainScript = await scriptOf();
 /** Slower to start, so only the stories that need it use it. */
 export const fullScript = await scriptOf<MoreExports>(
   undefined,
-  `export { warm } from "./edge/serve/warm.worker.ts";
+  `export { prefetchUrl } from "./edge/serve/prefetch.worker.ts";
    export { forOwnCode } from "./edge/own-code/for-own-code.worker.ts";
    export { inFrontOf } from "./edge/own-code/own-worker.worker.ts";`,
 );

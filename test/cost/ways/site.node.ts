@@ -143,7 +143,7 @@ export class Site {
   /** What the control API sends to an edge for `prefetch`. With `like`, it is a refill. */
   async prefetch(query: { readonly like?: { readonly type: string } } = {}): Promise<void> {
     const edge = fullScript(this.#surroundings("prefetch"));
-    await edge.warm(this.#envOf("IAD"), { url: `${SITE}/tea`, region: "enam", ...query }, () => undefined);
+    await edge.prefetchUrl(this.#envOf("IAD"), { url: `${SITE}/tea`, region: "enam", ...query }, () => undefined);
   }
 
   restart(): void {

@@ -297,7 +297,7 @@ export const WAYS: Readonly<Record<string, Readonly<Record<string, Way>>>> = {
     },
   },
 
-  warming: {
+  "fetching ahead": {
     "other regions": {
       ...FAR,
       route: { warmRegions: "all", ttl: { pageSeconds: 3_600 } },

@@ -6,8 +6,8 @@ import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { mergeNotModified } from "../../../edge/http/validate.ts";
 import { throughHook } from "../../../edge/own-code/fetch-origin.worker.ts";
-import { createOriginClient } from "../../../origin/fetch.worker.ts";
-import { useOwnCode } from "../../../origin/own-code.worker.ts";
+import { createOriginClient } from "../../../origin/transport/fetch.worker.ts";
+import { useOwnCode } from "../../../origin/transport/own-code.worker.ts";
 
 const BUCKET = { s3: { region: "eu-central-1", accessKeyId: "KEY", secretAccessKey: "KEY" } };
 const never = () => new Promise(() => undefined);

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { inFrontOf } from "../../../edge/own-code/own-worker.worker.ts";
-import { ownHandlers } from "../../../origin/own-code.worker.ts";
+import { ownHandlers } from "../../../origin/transport/own-code.worker.ts";
 
 const handler = () => new Response("tea");
 /** Like itty-router's, it takes every unknown property for the name of an HTTP method. */

@@ -8,7 +8,7 @@ import { TwoTiers } from "../../fixtures/two-tiers.ts";
 const HOUR = 3_600_000;
 
 /** Lets two visitors request a page, after which it is stored if it may be. */
-async function warm(world: TwoTiers): Promise<void> {
+async function fill(world: TwoTiers): Promise<void> {
   for (const number of [1, 2]) await world.get("/a", navigationHeaders(number));
   world.seen.length = 0;
 }
@@ -46,7 +46,7 @@ describe.each([
   ])("has the lifetime that %s gives", async (_, route, headersAt) => {
     const at = (later: number): string => new Date(world.shield.now + offset + later).toUTCString();
     const world: TwoTiers = new TwoTiers(route, () => ({ headers: { date: at(0), ...headersAt(at) } }));
-    await warm(world);
+    await fill(world);
     const costs: number[] = [];
     for (const pause of [59_000, 1_000]) {
       await world.pass(pause);
@@ -86,13 +86,13 @@ describe("behind a host that has had a response in its own cache for a day", () 
     ["fileSeconds", { "content-type": "text/css" }],
   ])("%s counts from each fetch and each 304", async (setting, headers) => {
     const world = hosted({ [setting]: 60 }, headers);
-    await warm(world);
+    await fill(world);
     expect(await costsAfter(world, [59_000, 1_000, 59_000, 1_000])).toEqual([0, 1, 1, 2]);
   });
 
   test("a region that fills from the shield gets only the rest of the lifetime", async () => {
     const world = hosted({ pageSeconds: 60 }, PAGE);
-    await warm(world);
+    await fill(world);
     await world.pass(40_000);
     world.moveToColdRegion();
     expect(await costsAfter(world, [0, 19_000, 1_000])).toEqual([0, 0, 1]);
@@ -103,7 +103,7 @@ describe("behind a host that has had a response in its own cache for a day", () 
     ["a route's lifetime of zero", { edgeSeconds: 0 }, PAGE],
   ])("%s is used up", async (_, ttl, headers) => {
     const world = hosted(ttl, headers);
-    await warm(world);
+    await fill(world);
     expect(await costsAfter(world, [0, 0])).toEqual([1, 2]);
   });
 });
@@ -114,7 +114,7 @@ test("stale-while-revalidate without a value serves stale after each lifetime, a
       ? { status: 304, headers: { "cache-control": "public, max-age=60, s-maxage=60", etag: 'W/"a"' } }
       : { headers: { "cache-control": "s-maxage=60, stale-while-revalidate", etag: 'W/"a"' }, body: "page" },
   );
-  await warm(world);
+  await fill(world);
   for (const refreshes of [1, 2, 3]) {
     await world.pass(HOUR);
     expect((await world.get("/a", navigationHeaders(3))).cache).toMatch(/shard;hit.*refreshing/);

@@ -12,17 +12,17 @@ function site(route: object = {}, vary = "Cookie") {
   const edge = cdn.newEdge();
   const get = async (cookie?: string, path = "/tea") =>
     (await cdn.get(path, { "user-agent": "Firefox", ...(cookie && { cookie }) }, "GET", { edge })).text;
-  async function warm() {
+  async function fill() {
     for (const _ of [1, 2, 3]) await get();
   }
-  return { cdn, get, warm };
+  return { cdn, get, fill };
 }
 
 test.each(["_ga=B", "AMCV_1=B", "OptanonConsent=B", "AWSALB=B", "__cf_bm=1; _ga=B"])(
   "a visitor with %s gets their own page, and guests keep their hits",
   async (cookie) => {
-    const { cdn, get, warm } = site();
-    await warm();
+    const { cdn, get, fill } = site();
+    await fill();
     expect([await get(cookie), await get(cookie)]).toEqual([cookie, cookie]);
     const before = cdn.seen.length;
     expect(await get()).toBe("guest");
@@ -36,8 +36,8 @@ test.each([
   ["_ga=B; _ga_X1=B", { ignoreCookies: ["_ga*"] }, "Cookie"],
   ["_ga=B", {}, "Accept-Encoding"],
 ])("a visitor with %s gets the cached page on a route with %j under Vary: %s", async (cookie, route, vary) => {
-  const { get, warm } = site(route, vary);
-  await warm();
+  const { get, fill } = site(route, vary);
+  await fill();
   expect(await get(cookie)).toBe("guest");
 });
 

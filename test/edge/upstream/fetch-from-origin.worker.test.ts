@@ -8,7 +8,7 @@ import { HeadersList } from "../../../edge/http/headers-list.ts";
 import type { UpstreamRequest } from "../../../edge/tier/tier.ts";
 import { fetchFromOrigin } from "../../../edge/upstream/fetch-from-origin.worker.ts";
 import { originFailure } from "../../../origin/failure.ts";
-import type { WorkerOriginClient } from "../../../origin/fetch.worker.ts";
+import type { WorkerOriginClient } from "../../../origin/transport/fetch.worker.ts";
 
 const URL_A = "http://site.test/a";
 const REQUEST: UpstreamRequest = {

@@ -34,7 +34,7 @@ export default {
     return controlFetch(request, env, ctx, {
       explain: async ({ url }) => ({ kind: "explained", explanation: { url } as Explanation }),
       purgedUrls: (url) => [url],
-      warm: async () => ({ kind: "failed", detail: "there is no edge here" }),
+      prefetchUrl: async () => ({ kind: "failed", detail: "there is no edge here" }),
       probe: () => Promise.reject(new Error("there is no edge here")),
       timeOrigins: () => Promise.reject(new Error("there is no edge here")),
     });

@@ -106,13 +106,13 @@ describe("doctor", () => {
 describe("prefetch", () => {
   const prefetch = (...words: string[]) => runCommand(prefetchCommand, ["prefetch", ...words], { folder });
 
-  test("warms the variant that a header selects", async () => {
+  test("prefetches the variant that a header selects", async () => {
     expect(await prefetch("/data/teas", ...SAME_ORIGIN, "--wait")).toMatchObject({ exit: 0 });
     expect(cacheStatusOf(await call("/data/teas"))).toMatch(HIT);
     expect(requestsFor("/data/teas")).toHaveLength(1);
   });
 
-  test("warms the language that it is given, and no other", async () => {
+  test("prefetches the language that it is given, and no other", async () => {
     const run = await prefetch("/keyed/teas", ...SAME_ORIGIN, "--header", "Accept-Language: de", "--wait");
     expect(run).toMatchObject({ exit: 0, err: "" });
     const response = await call("/keyed/teas", { "accept-language": "de" });

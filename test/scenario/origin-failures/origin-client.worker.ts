@@ -6,7 +6,7 @@ import { DurableObject } from "cloudflare:workers";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { timersOfObject } from "../../../config/runtime/time/timers.worker.ts";
 import { streamOf } from "../../../edge/tier/message.worker.ts";
-import { createOriginClient, type WorkerOriginClient } from "../../../origin/fetch.worker.ts";
+import { createOriginClient, type WorkerOriginClient } from "../../../origin/transport/fetch.worker.ts";
 
 interface Env extends Environment {
   readonly CLIENT: DurableObjectNamespace<ClientObject>;

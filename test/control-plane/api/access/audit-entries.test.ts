@@ -62,15 +62,16 @@ test("a flood of refused requests costs few entries and few requests to hubs", a
   expect(world.hub("weur").requests.filter((path) => path === "POST /requests")).toHaveLength(REFUSAL_BURST);
 });
 
-test("warming that cannot be logged does not begin", async () => {
+test("a prefetch that cannot be logged does not begin", async () => {
   const world = await Deployment.start();
-  const warm = () => world.request("/v1/prefetch", { ...json({ urls: ["https://a.example/"] }), as: "prefetch" });
-  await (await warm()).text();
+  const prefetchUrl = () =>
+    world.request("/v1/prefetch", { ...json({ urls: ["https://a.example/"] }), as: "prefetch" });
+  await (await prefetchUrl()).text();
   expect(await entries(world)).toMatchObject([{ by: "prefetch", action: "prefetch", outcome: "started" }]);
-  const before = world.warmed.length;
+  const before = world.prefetched.length;
   for (const hub of world.hubs.values()) hub.mood = "down";
-  expect((await warm()).status).toBe(503);
-  expect([before > 0, world.warmed.length - before]).toEqual([true, 0]);
+  expect((await prefetchUrl()).status).toBe(503);
+  expect([before > 0, world.prefetched.length - before]).toEqual([true, 0]);
 });
 
 test("a limited token sees only its own entries", async () => {

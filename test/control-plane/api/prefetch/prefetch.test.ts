@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
+import type { Prefetched, PrefetchQuery } from "../../../../config/runtime/prefetch.ts";
 import { bytes, epochMillis, millis } from "../../../../config/runtime/units.ts";
-import type { Warmed, WarmQuery } from "../../../../config/runtime/warming.ts";
 import type { PrefetchLine } from "../../../../control-plane/api/prefetch/lines.ts";
 import type { Prefetch } from "../../../../control-plane/api/prefetch/ports.ts";
 import { PREFETCH_MILLIS, PREFETCH_VISITS, prefetch } from "../../../../control-plane/api/prefetch/prefetch.ts";
@@ -13,13 +13,15 @@ import { textOf } from "../../../../control-plane/api/prefetch/sitemap-text.work
 import { MAX_SITEMAPS } from "../../../../control-plane/api/prefetch/sitemap-urls.ts";
 import { LIST_LIMITS } from "../../../../control-plane/lists/limits.ts";
 
-type WarmResponse = Extract<Warmed, { readonly kind: "answered" }>;
+type PrefetchResponse = Extract<Prefetched, { readonly kind: "answered" }>;
 /** Differences from a response that is stored, or another kind of result. */
-type Responder = (query: WarmQuery) => Partial<Omit<WarmResponse, "kind">> | Exclude<Warmed, WarmResponse>;
+type Responder = (
+  query: PrefetchQuery,
+) => Partial<Omit<PrefetchResponse, "kind">> | Exclude<Prefetched, PrefetchResponse>;
 
 class World {
   time = 1_000_000;
-  readonly queries: WarmQuery[] = [];
+  readonly queries: PrefetchQuery[] = [];
   readonly lines: PrefetchLine[] = [];
   mostAtOnce = 0;
   isConnected = true;
@@ -32,7 +34,7 @@ class World {
     await prefetch(
       { urls: [], regions: ["weur"], ...options },
       {
-        warm: (query) => this.#warm(query),
+        prefetchUrl: (query) => this.#prefetchUrl(query),
         textOf,
         mayRequest: (url) => this.mayRequest(url),
         siteOf: (url) => this.siteOf(url),
@@ -60,7 +62,7 @@ class World {
     return run.result;
   }
 
-  async #warm(query: WarmQuery): Promise<Warmed> {
+  async #prefetchUrl(query: PrefetchQuery): Promise<Prefetched> {
     this.queries.push(query);
     this.mostAtOnce = Math.max(this.mostAtOnce, ++this.#under);
     await Promise.resolve();
@@ -164,7 +166,7 @@ describe("visits", () => {
 describe("a sitemap", () => {
   const sitemap = "https://a.example/sitemap.xml";
 
-  test("is fetched through the CDN, and its URLs are warmed with the others", async () => {
+  test("is fetched through the CDN, and its URLs are prefetched with the others", async () => {
     const world = new World();
     world.respond = (query) =>
       query.keep === undefined ? {} : text(urlset("https://a.example/1", "https://a.example/9"))(query);
@@ -190,7 +192,7 @@ describe("a sitemap", () => {
     expect(world.of("failed").map(({ url }) => url)).toEqual(["/relative"]);
   });
 
-  test("may use an alias of its host, without warming anything twice", async () => {
+  test("may use an alias of its host, without prefetching anything twice", async () => {
     const world = new World();
     world.siteOf = (url) => url.replace("//www.a.example/", "//a.example/");
     world.respond = (query) =>
@@ -220,7 +222,7 @@ describe("a sitemap", () => {
     ["only a public host", ["https://public.test/1", "https://public.test//b.example/"], ["/1", "//b.example/"]],
     ["two unknown hosts", ["https://public.test/1", "https://other.test/2"], []],
     ["another site of the deployment", ["https://b.example/1"], []],
-  ])("that names %s warms only what clients of its own host request", async (_what, listed, paths) => {
+  ])("that names %s prefetches only what clients of its own host request", async (_what, listed, paths) => {
     const world = siteWith({ "/sitemap.xml": urlset(...listed) });
     await world.run({ sitemap });
     expect(pagesOf(world)).toEqual(paths.map((path) => `https://a.example${path}`));
@@ -281,21 +283,24 @@ describe("a sitemap", () => {
     ["URLs", 3, LIMITS.prefetchUrls / 2 + 1, 0],
     ["URLs in one sitemap", 1, 2 * LIMITS.prefetchUrls + 1, 0],
     ["time", 3, 2, PREFETCH_MILLIS],
-  ])("beyond a request's limit of %s is warmed whole, each page once", async (_limit, count, urlsEach, millisEach) => {
-    const world = new World();
-    const parts = numbered(count);
-    const pagesIn = (part: string): string[] => Array.from({ length: urlsEach }, (_, page) => `${part}/${page}`);
-    world.respond = (query) => {
-      if (query.keep === undefined) return {};
-      world.time += millisEach;
-      return text(query.url === sitemap ? index(...parts) : urlset(...pagesIn(query.url)))(query);
-    };
-    expect((await world.run({ sitemap })).unread).toBeDefined();
-    world.lines.length = world.queries.length = 0;
-    const urls = count * urlsEach;
-    expect(await world.runAll(sitemap)).toMatchObject({ urls, warm: urls, omitted: 0, failures: [] });
-    expect(pagesOf(world)).toEqual(parts.flatMap(pagesIn));
-  });
+  ])(
+    "beyond a request's limit of %s is prefetched whole, each page once",
+    async (_limit, count, urlsEach, millisEach) => {
+      const world = new World();
+      const parts = numbered(count);
+      const pagesIn = (part: string): string[] => Array.from({ length: urlsEach }, (_, page) => `${part}/${page}`);
+      world.respond = (query) => {
+        if (query.keep === undefined) return {};
+        world.time += millisEach;
+        return text(query.url === sitemap ? index(...parts) : urlset(...pagesIn(query.url)))(query);
+      };
+      expect((await world.run({ sitemap })).unread).toBeDefined();
+      world.lines.length = world.queries.length = 0;
+      const urls = count * urlsEach;
+      expect(await world.runAll(sitemap)).toMatchObject({ urls, warm: urls, omitted: 0, failures: [] });
+      expect(pagesOf(world)).toEqual(parts.flatMap(pagesIn));
+    },
+  );
 
   test("of a site that invents ever new ones ends, and the rest is counted", async () => {
     const world = new World();
@@ -322,7 +327,7 @@ describe("a sitemap", () => {
     ["breaks off", { content: truncated() }],
     ["is no sitemap", { content: new Blob(["<html></html>"]).stream() }],
     ["cannot be had", { kind: "failed", detail: "lost" }],
-  ])("that %s is reported, and the rest is warmed", async (_what, result) => {
+  ])("that %s is reported, and the rest is prefetched", async (_what, result) => {
     const world = new World();
     world.respond = (query) => (query.keep === undefined ? {} : result);
     const ended = await world.run({ urls: numbered(1), sitemap });

@@ -52,7 +52,7 @@ test("a local run's refusal names no configured host, which may be another clien
   expect(whyNotServed(config, "http://other.example:81/", "local")).toContain("which is 127.0.0.1:8787:");
 });
 
-test("a prefetch reports each URL that no client can request, and warms nothing", () => {
+test("a prefetch reports each URL that no client can request, and fetches nothing", () => {
   const urls = ["http://127.0.0.1:8787/a", "http://other.example/b", "http://third.example/c"];
   const body = readPrefetchBody(JSON.stringify({ urls }), configOf(), "local");
   if (body.kind !== "problem") throw new Error("it was taken");
