@@ -7,6 +7,7 @@ import { forTerminal, ownColours } from "../../../../control-plane/cli/text/colo
 import { differencesText, previewText } from "../../../../control-plane/cli/text/config-text.node.ts";
 import { type Column, drawTable, optional, right } from "../../../../control-plane/cli/text/table.node.ts";
 import { columnsOf, joinSentences, verbatim, wrap } from "../../../../control-plane/cli/text/wrap.node.ts";
+import { needs } from "../../../fixtures/systems.ts";
 
 const colours = ownColours({ isColorSupported: true });
 const shown = (text: string, columns?: number): string[] =>
@@ -98,7 +99,8 @@ test("a cell without a value gets no line below its row", () => {
   expect(rowWith("-")).toEqual(["https://a.test/a/b"]);
 });
 
-test("a wide command in advice continues after a backslash, but stays whole in a pipe", () => {
+test("a wide command in advice continues after a backslash, but stays whole in a pipe", (context) => {
+  needs("sh", context);
   const [start, option] = [
     "`npx meridian token create --name cms --scopes webhook",
     "--tags meridian-pages:127.0.0.1:8787`.",
