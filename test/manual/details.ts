@@ -68,7 +68,7 @@ export class Tracer {
   details(): this {
     this.property("detail", (object, path) => {
       const kind = kindOf(object);
-      const isError = propertyOf(object, "code") !== undefined || path.startsWith("edge/serve/prefetch");
+      const isError = propertyOf(object, "code") !== undefined || /^edge\/serve\/(?:prefetch|refiller)/.test(path);
       return !isError && (kind === undefined || OUTCOMES.includes(kind));
     });
     for (const { text } of this.#files)
