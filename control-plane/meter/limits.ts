@@ -9,3 +9,6 @@ export const METER_LIMITS = {
   /** The timeout for collecting a shard's counts. A shard that misses it sends them after a later request. */
   collectTimeoutMillis: 1_000,
 } as const;
+
+/** A gauge that was not set for this long is dropped, because its shard is idle. Disk gauges last longer. */
+export const GAUGE_MILLIS = 900_000;
