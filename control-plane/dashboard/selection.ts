@@ -11,7 +11,7 @@ export interface PageSelection {
   readonly isPaused: boolean;
 }
 
-export const FIRST_SELECTION: PageSelection = { choices: FIRST_CHOICES, filters: NO_FILTERS, isPaused: false };
+const FIRST_SELECTION: PageSelection = { choices: FIRST_CHOICES, filters: NO_FILTERS, isPaused: false };
 
 /** Parses the query of the page's address. A link can hold any text, so an unknown value stands for the default. */
 export function selectionOf(query: string): PageSelection {

@@ -36,9 +36,9 @@ export const ISOLATE_LIMITS = {
     sentence: "A new isolate knows no hot keys and has measured no round trips.",
   },
   "crowds during purges": {
-    page: DEPLOYING,
+    page: "docs/reference/rare-cases.md",
     sentence:
-      "While a slow page is purged repeatedly, a crowd can wait for more than two fetches, which queue for a shard's four connections to its shield.",
+      "A crowd that is spread over many isolates can then wait for more than two fetches, because these queue for a shard's four connections to its shield.",
   },
 } as const satisfies Record<string, Citation>;
 
