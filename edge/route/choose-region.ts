@@ -1,14 +1,16 @@
-// Geo-routing with failover: lists the regions that may serve a client, in the order in which the edge tries them.
+// Geo-routing with failover. A *region* is a part of the world with its own cache, such as weur (western Europe). The
+// *edge* is the Worker that took the client's connection. This file lists the regions that the edge tries, best first.
 //
 // Two kinds of regions are left out, even if the list is then empty and the client gets an error: those outside the
 // route's `residency` (data residency), and those that an operator has drained. The others are sorted by:
 //
 //   1. Health. Regions that failed recently come last. They stay listed, because all may be wrongly thought unhealthy.
-//   2. The route's `prefer` setting: its regions for the client's country, then those for the client's continent.
-//   3. Round-trip time from the client's data centre (round-trips.ts), or in the local run an estimate from distance.
-//      Among almost equal estimates, the region on the way to the origin shield comes first (towards-shield.ts).
+//   2. The route's `prefer` setting: first the regions that it names for the client's country, then for the continent.
+//   3. Round-trip time from the client's data centre. That is an estimate until the edge has timed enough responses
+//      (round-trips.ts). The local run estimates it from distance. Among almost equal estimates, the region that lies
+//      towards the origin's shield comes first, because a miss travels on to there (towards-shield.ts).
 //
-// The same input gives the same list, without duplicates. regions/known-regions.ts supplies that input, and
+// The same input gives the same list, without duplicates. edge/regions/known-regions.ts supplies that input, and
 // call-in-order.ts describes how the regions are tried.
 
 import { preferenceOf } from "../../config/runtime/geo/continents.ts";

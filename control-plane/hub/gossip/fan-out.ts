@@ -1,14 +1,18 @@
-// Gossip: how a purge or another event reaches all regions without a master. Each region has a *hub*, which keeps a log
-// of the events. Two mechanisms spread them, and ../peers/peers.ts runs both:
+// Gossip: how a purge reaches all regions without a master. Each region has a *hub*, a Durable Object that keeps a log
+// of *events*: purges, and others such as new configurations. Two mechanisms spread them. This file has their targets
+// and delays, and ../peers/peers.ts runs both:
 //
 // 1. Push. The hub that accepts an event sends it on at once, to the hubs that `chooseTargets` picks.
-//    - With up to 17 regions, it sends the event to all. That is a plain broadcast, and the fastest way. Cloudflare has
-//      11 regions, so **every deployment broadcasts**.
+//    - With up to 17 regions, it sends the event to all. That is a plain broadcast, and the fastest way. Cloudflare
+//      offers 11 regions for Durable Objects, so **every deployment broadcasts**.
 //    - With 18 or more, it sends the event to four random hubs, and each forwards it likewise (rumour mongering). Even
 //      with one target a round, n hubs need only about log2 n + ln n rounds (Pittel 1987). Only tests have that many.
-// 2. Anti-entropy, here called *repair*. Hubs compare version vectors and send what is missing (exchange.ts). That
-//    makes up for lost pushes. While a hub is behind (peer-vectors.ts), ../peers/repair-alarm.ts schedules repairs with
-//    exponential backoff: after min(60, 2 * 2 ** attempts) seconds, less a random part of up to half.
+// 2. Anti-entropy, here called *repair*, makes up for lost pushes. Hubs compare how many of each hub's events they have
+//    (version vectors), and send what is missing (exchange.ts). While a hub is behind (peer-vectors.ts),
+//    ../peers/repair-alarm.ts schedules repairs with exponential backoff, up to a minute apart (`repairDelay`).
+//
+// Each hub then passes a purge to its region's cache servers (../receipts/lease-holders.ts). The purge's *receipt* says
+// "complete" once no region can serve the old response (../receipts/receipts.ts).
 
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 

@@ -1,20 +1,28 @@
 // Origin shielding, also called tiered caching. A shard (one of a region's cache servers) sends a miss to the *shield*,
 // which is the key's shard in a region near the origin. So misses from all regions become one origin request.
-// upstream.worker.ts connects this file to the network. `fetch` follows these rules:
+// upstream.worker.ts connects this file to the network. `fetch` follows three rules:
 //
-// 1. A request that another region sent to this shard as its shield goes to the origin. There is no third tier.
-// 2. Failover: the origin's shield regions are tried in order (config/schema/shields.ts, route/call-in-order.ts). When
-//    the turn of the shard's own region comes, the shard fetches from the origin. Regions that failed recently go last.
-// 3. A shield must not return a purged response, so each request carries a version vector of the purges that the shard
-//    knows. If the shard has purge 7 of region weur and the shield only 6, the shard sends purge 7 and retries once.
-// 4. A URL is *unshielded* while the shields may have missed a POST's invalidation of it. The shard then bypasses them,
-//    if the route's residency lets its region contact the origin.
-// 5. A shard without a free connection returns a *handover*, which tells the visitor's edge Worker to fetch instead.
-// 6. Two kinds of requests are *held back* from the origin. One only copies a response from a shield (`isWarming`, for
-//    `warmRegions`). The other is a *repeat* that may be private: its first attempt may still arrive (only-once.ts).
+// 1. A shard that is called as a shield fetches from the origin. There is no third tier.
+// 2. Failover: the origin's shield regions are tried in order (config/schema/shields.ts, edge/route/call-in-order.ts).
+//    When the turn of the shard's own region comes, it fetches from the origin. Regions that failed recently go last.
+// 3. A shield must not return a purged response. So each request says how many of each region's purges the shard knows
+//    (a version vector). If the shield lacks some and cannot get them in its own region, it replies "behind". The
+//    shard then sends it those purges, and retries once.
 //
-// If a shield pauses for a few seconds and another can take over, requests for one URL still share a fetch. Visitors
-// wait for the pause, and perhaps for one or two more origin responses.
+// The other branches handle rare cases:
+//
+// - A POST invalidates its URL, and this shard may learn of that before the shields. Until they do, the URL is
+//   *unshielded*: the shard fetches it from the origin, if the route's residency lets its region contact the origin.
+// - Cloudflare limits how many responses a shard can await at once (origin/admission/connections.ts). A shard without
+//   a free connection returns a *handover*, which tells the visitor's edge Worker to fetch instead.
+// - A *warming* request, for the setting `warmRegions`, only copies a response from a shield. So it is *held back*:
+//   it fails instead of going to the origin.
+// - A *repeat* is a request that was sent again because a region was silent. If it may be private, it is held back too.
+//   The first attempt may still arrive, and a link that works once must not be used twice (edge/upstream/only-once.ts).
+// - If a shield pauses for a few seconds and another can take over, requests for one URL still share a fetch. Visitors
+//   wait for the pause, and perhaps for one or two more origin responses.
+//
+// A comment that begins with "mutant" marks code that a test removes, to prove that a check then fails.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { addMillis, between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
@@ -45,7 +53,7 @@ import { OriginQueue, urgencyToShield } from "../fetch/handover.ts";
 import { withBudget } from "../request/shard-request.ts";
 
 /**
- * The maximum number of regions that one fill tries. They include the shard's own region, if that region may contact
+ * The maximum number of regions that one miss tries. They include the shard's own region, if that region may contact
  * the origin.
  */
 const SHIELD_ATTEMPTS = 3;
@@ -118,8 +126,8 @@ export class ShieldClient {
       { health: this.#healthFor(request), now },
     );
     if (outcome.kind === "response") return outcome.response;
-    // The shield has another release or other key rules. Until the deployment ends, each region fetches from the origin
-    // itself.
+    // During a deployment, the shield may run another version of Meridian, or build cache keys by other rules. Until
+    // the deployment ends, each region fetches from the origin itself.
     if (outcome.kind === "other-release" && request.upload === undefined) return this.#fetchFromOrigin(inTime(), route);
     return SHIELD_FAILURES[outcome.kind];
   }
@@ -186,6 +194,7 @@ export class ShieldClient {
       const reply = await this.#ports.request(to, withOwnKeyRules(config, dated), { usesSlowProbe, onSilent });
       if (reply.kind === "response") {
         this.#rings.learn(to.region, reply.response.meta?.ring);
+        // The request arrived so late that the shield took it for a repeat, and kept it from the origin.
         if (!context.isRepeat && wasTooSlow(reply.response)) {
           discard(reply.response.body);
           return { kind: "lost", unsent: true };
@@ -194,6 +203,7 @@ export class ShieldClient {
         if (handover !== undefined) return { kind: "response", response: { ...NO_FREE_CONNECTION, handover } };
         return { ...reply, onTheWay: request.upload === undefined ? timeOnTheWay(reply.response) : undefined };
       }
+      // "behind": the shield lacks purges, so it gets them before the second attempt (rule 3).
       if (reply.kind !== "behind") return reply;
       // An upload has been read in part, so it cannot be sent again.
       if (request.upload !== undefined) return { kind: "refused" };
