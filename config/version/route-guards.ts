@@ -26,9 +26,14 @@ export function differingGuards(one: Route, other: Route): string[] {
   return [...new Set(differing.map(([setting]) => setting))];
 }
 
+/** Whether a setting also holds for a route's paths with or without a final slash. A residency does not. */
+export const holdsBySlash = (setting: string): boolean => setting !== "residency";
+
 /** Whether a request on `route` may have to pass more, if it must pass the guards of `guard` too. */
 export function addsGuards(guard: Route, route: Route): boolean {
   // A route's own password replaces the site's, which `guard` may demand again.
   if (guard.actions?.password && layersOf(route).route.password) return true;
-  return rulesOf(guard).some(([, rule], index) => rule !== undefined && !isSameRule(rule, ruleAt(route, index)));
+  return rulesOf(guard).some(
+    ([setting, rule], index) => holdsBySlash(setting) && rule !== undefined && !isSameRule(rule, ruleAt(route, index)),
+  );
 }
