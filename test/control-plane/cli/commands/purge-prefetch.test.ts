@@ -29,9 +29,16 @@ const refusingAfter =
 
 test("only hashed scripts and styles are fetched, after the purge and as browsers spell them", async () => {
   const run = await ship(buildApi(), [...PREFIX, "--json"]);
-  expect(run).toMatchObject({ exit: 0, err: "" });
+  expect(run).toMatchObject({ exit: 0, err: expect.stringMatching(/^Not prefetched.*: \/config\.js\s*$/) });
   expect(api.requests[1]).toMatchObject({ url: "/v1/prefetch", body: { urls: BUILD_URLS, after: RECEIPT.id } });
   expect(JSON.parse(run.out)).toMatchObject({ id: RECEIPT.id, prefetch: { warm: 3 } });
+});
+
+test("a hash of small letters counts beside other hashed files, and a word elsewhere is named as left out", async () => {
+  const hashed = ["assets/a-4f2aB9c1.js", "assets/b-qxk_z-ab.js", "assets/c.fedcbaab01234567.css"];
+  const run = await ship(buildApi(), PREFIX, writeBuild([...hashed, "settings.js", "assets/logo-qxkwzpab.png"]));
+  expect(api.requests[1]).toMatchObject({ body: { urls: hashed.map((path) => `https://h/docs/${path}`) } });
+  expect(run.err).toMatch(/do not look hashed: \/settings\.js\s*$/);
 });
 
 test.each(BUILD_URLS)("a warning names the one file that is not immutable: %s", async (unmarked) => {
