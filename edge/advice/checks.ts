@@ -80,6 +80,13 @@ function doctorLine({ path, miss }: RoutedMiss): string {
   return `npx meridian doctor --url ${miss.url.includes("?") ? `"${safe}?QUERY"` : safe}`;
 }
 
+/** Introduces `doctorLine`, whose placeholders stand for what may be a visitor's secret. */
+function doctorText({ path, miss }: RoutedMiss): string {
+  const placeholders = [...(path.includes(MASK) ? ["ID"] : []), ...(miss.url.includes("?") ? ["QUERY"] : [])];
+  const text = "This finds the header that matters, and the lines for it";
+  return placeholders.length === 0 ? `${text}:` : `${text}. Take ${placeholders.join(" and ")} from a real URL:`;
+}
+
 function refusedFills(misses: Misses, { traffic }: Evidence): DraftAdvice {
   // Unusual headers come first: `X-App-Version` is a likelier cause than `Accept`.
   const withheld = [...new Set(misses.flatMap(({ miss }) => miss.withheld))]
@@ -94,7 +101,7 @@ function refusedFills(misses: Misses, { traffic }: Evidence): DraftAdvice {
     steps: [
       {
         text: traffic
-          ? "This finds the header that matters, and the lines for it:"
+          ? doctorText(misses[0])
           : "The doctor tries each of them. If none matters alone, the origin may read the visitor's address: compare both requests in its log.",
         lines: traffic ? [doctorLine(misses[0])] : [],
       },

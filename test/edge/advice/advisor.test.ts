@@ -336,6 +336,13 @@ describe("a refused fill", () => {
     );
   });
 
+  test("says which parts of the doctor's URL are placeholders", async () => {
+    const cdn = new TwoTiers([ALL], demanding);
+    for (let count = 0; count < 8; count++)
+      await cdn.get("/call/9f86d081884c7d65?page=2", { ...BROWSER, "x-api-version": "2" });
+    expect(printed(adviceOn(cdn))).toMatch(/Take ID and QUERY from a real URL:\n.*--url "\/call\/ID\?QUERY"/);
+  });
+
   test("is not named any more once the route sends the header", async () => {
     const before = await visit(new TwoTiers([ALL], demanding));
     const after = await visit(new TwoTiers([{ ...ALL, variantHeaders: ["X-Api-Version"] }], demanding));
