@@ -14,7 +14,7 @@ test("a dead origin is reported after its meter has restarted, until it responds
 
   isDown = true;
   for (const path of ["/a", "/b", "/c"]) await site.get(path);
-  await site.pass(3_600_000);
+  await site.pass(600_000);
   site.platform.deploy(site.platform.parts.config);
   expect(await stats()).toContain("failedSecondsAgo");
 
