@@ -7,11 +7,14 @@ import type { Command } from "commander";
 /** Matches the options and arguments that can name files, for which the rewritten path is the right one. */
 const OF_FILES = /<(?:file|folder)>$|^--sitemap |^(?:file|words)$/;
 
+/** Matches the options that only label a change. A purge or a rollback must not fail because of its label. */
+const OF_LABELS = /^--(?:reason|comment|idempotency-key) /;
+
 /** Whether Git Bash or MSYS2, which set MSYSTEM, probably made this text from one that began with a slash. */
 const isRewritten = (text: string, env: NodeJS.ProcessEnv): boolean =>
   env.MSYS_NO_PATHCONV === undefined && /^[A-Z]:\//.test(text) && (Boolean(env.MSYSTEM) || text.includes("/Git/"));
 
-/** Checks every option and argument of `command` that is not a file. */
+/** Checks every option and argument of `command` that is neither a file nor a label. */
 export function refuseRewrittenPaths(command: Command, env: NodeJS.ProcessEnv = process.env): void {
   const check = (text: unknown): void => {
     if (typeof text !== "string" || !isRewritten(text, env)) return;
@@ -20,7 +23,7 @@ export function refuseRewrittenPaths(command: Command, env: NodeJS.ProcessEnv = 
         "To prevent that, put MSYS_NO_PATHCONV=1 before the command.",
     );
   };
-  for (const option of command.options.filter(({ flags }) => !OF_FILES.test(flags))) {
+  for (const option of command.options.filter(({ flags }) => !OF_FILES.test(flags) && !OF_LABELS.test(flags))) {
     // This runs before the option's own parser, whose error would not name the cause.
     (command as unknown as EventEmitter).prependListener(`option:${option.name()}`, check);
   }

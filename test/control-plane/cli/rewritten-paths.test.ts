@@ -28,6 +28,19 @@ test.each([
   await expect(program.parseAsync(words, { from: "user" })).rejects.toThrow(ADVICE);
 });
 
+test.each(["purge --tag a --reason", "purge --tag a --idempotency-key", "config rollback --comment"])(
+  "%s still runs with a rewritten text",
+  async (start) => {
+    const words = [...start.split(" "), REWRITTEN];
+    const program = await buildProgram(words);
+    let runs = 0;
+    for (const command of program.commands.flatMap((one) => [one, ...one.commands]))
+      command.configureOutput({ writeErr: () => undefined }).action(() => void runs++);
+    await program.parseAsync(words, { from: "user" });
+    expect(runs).toBe(1);
+  },
+);
+
 function parse(env: NodeJS.ProcessEnv, ...words: string[]): void {
   const command = new Command().option("--file <file>").option("--tag <tag>").exitOverride();
   refuseRewrittenPaths(command.configureOutput({ writeErr: () => undefined }), env);
