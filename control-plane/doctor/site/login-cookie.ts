@@ -21,10 +21,14 @@ export function loginCookiesIn(text: string): readonly string[] | undefined {
 const SECRET_LENGTH = 8;
 
 /** Masks the secret values of the `name=value` `pairs` in a response's body and `Location`. */
-export function withoutSecrets(response: SeenResponse, pairs: readonly string[]): SeenResponse {
+export function withoutSecrets(
+  response: SeenResponse,
+  pairs: readonly string[],
+  minLength = SECRET_LENGTH,
+): SeenResponse {
   const secrets = pairs
     .map((pair) => bareValue(pair.slice(pair.indexOf("=") + 1)))
-    .filter(({ length }) => length >= SECRET_LENGTH)
+    .filter(({ length }) => length >= minLength)
     .flatMap((value) => [value, encodeURIComponent(value), new URLSearchParams(`v=${value}`).get("v") ?? value]);
   const hidden = (text: string): string => secrets.reduce((rest, secret) => rest.replaceAll(secret, "HIDDEN"), text);
   const { location } = response.headers;

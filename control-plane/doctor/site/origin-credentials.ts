@@ -22,6 +22,9 @@ export const secretsIn = (headers: Readonly<Record<string, string>>, start: URL)
     .filter(([, value]) => !start.href.includes(value))
     .map(([name, value]) => `${name}=${mayLogIn(name) ? value.replace(/^\w+ /, "") : value}`);
 
+/** A credential of `--header` is a secret even if it is short. A still shorter one would match any page by chance. */
+export const MIN_CREDENTIAL_LENGTH = 4;
+
 /** The credentials of a URL's origin as `name=value` pairs, without a scheme such as `Bearer`. */
 export const credentialsOf = ({ origin, originHeaders }: UrlPlan): string[] =>
   Object.entries(originHeaders)

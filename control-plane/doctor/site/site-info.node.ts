@@ -29,7 +29,7 @@ import type { LoginInfo } from "./login-checks.ts";
 import { withoutSecrets } from "./login-cookie.ts";
 import { checkForms } from "./login-origin.ts";
 import { ACCESS_ADVICE, ACCESS_REFUSALS, isServedElsewhere, type ObservedUrl, type UrlPlan } from "./observation.ts";
-import { credentialsOf, mayLogIn, secretsIn } from "./origin-credentials.ts";
+import { credentialsOf, MIN_CREDENTIAL_LENGTH, mayLogIn, secretsIn } from "./origin-credentials.ts";
 import { passwordSecret } from "./password.ts";
 import { checkQuirks } from "./quirk-checks.ts";
 import type { SiteInfo } from "./site-checks.ts";
@@ -80,6 +80,7 @@ export async function siteInfo(sources: SiteSources): Promise<SiteInfo> {
   const { cookies, headers = {} } = sources;
   const country = sources.country ?? (door && admittedCountry(await planOf(start, settings, sources)));
   const secrets = new Set([...(cookies ?? []), ...secretsIn(headers, start)]);
+  const credentials = secretsIn(Object.fromEntries(Object.entries(headers).filter(([name]) => mayLogIn(name))), start);
   const isKnown = (origin: Origin): boolean =>
     door !== undefined || inFile(sources).some(({ url }) => url === origin.url);
   const ports: WalkPorts = {
@@ -93,7 +94,8 @@ export async function siteInfo(sources: SiteSources): Promise<SiteInfo> {
       const from = country !== undefined && { "meridian-from": country };
       const local = request.server === door && { [PROBE_HEADER]: "?1", ...from };
       const response = await fetchResponse({ ...request, headers: { ...request.headers, ...local } });
-      return "status" in response ? withoutSecrets(response, [...secrets]) : response;
+      if (!("status" in response)) return response;
+      return withoutSecrets(withoutSecrets(response, [...secrets]), credentials, MIN_CREDENTIAL_LENGTH);
     },
     now: () => epochMillis(Date.now()),
   };

@@ -28,7 +28,8 @@ beforeAll(async () => {
       void response.writeHead(200, { "content-type": type, "cache-control": "public, s-maxage=600" }).end(body);
     if (path === "/map.xml")
       return send("application/xml", `<urlset><url><loc>${url("/whole/mapped")}</loc></url></urlset>`);
-    if (path === "/echo") return void response.writeHead(302, { location: `/logout?${headers["x-build"]}` }).end();
+    if (path === "/echo")
+      return void response.writeHead(302, { location: `/logout?${headers["x-build"] ?? headers["x-api-key"]}` }).end();
     if (path === "/data/moved") return void response.writeHead(302, { location: "/whole/target" }).end();
     // The usual CSRF check, which falls back on Referer.
     const isOwn = headers["sec-fetch-site"] ? headers["sec-fetch-site"] === "same-origin" : "referer" in headers;
@@ -95,6 +96,11 @@ describe("doctor", () => {
     const { out } = await doctor("--url", "/echo", "--header", "X-Build: build-2041", "--json");
     expect(out).toContain("/logout?HIDDEN");
     expect(out).not.toContain("build-2041");
+  });
+
+  test("prints no short credential either", async () => {
+    const { out } = await doctor("--url", "/echo", "--header", "X-Api-Key: k3y-7", "--json");
+    expect([out.includes("/logout?HIDDEN"), out.includes("k3y-7")]).toEqual([true, false]);
   });
 
   test("refers to --cookie for a cookie", async () => {
