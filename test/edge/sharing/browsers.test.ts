@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
+import { FillAllowance } from "../../../edge/sharing/fill-allowance.ts";
 import type { ShardWorld } from "../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
 import { chrome } from "../../fixtures/user-agents.ts";
@@ -61,6 +62,53 @@ test("a shield says that User-Agent selected a response which it does not store,
   await cdn.shield.settle();
   expect((await response).meta.selectedBy).toContain("user-agent");
   expect(cdn.seen).toHaveLength(before + 1);
+});
+
+describe("an origin that treats fills differently", () => {
+  /** What each of four browsers gets, twice. No fill follows a scout at once, as on a site that has run for a while. */
+  async function textsOf(cdn: TwoTiers, path: string, headers: Record<string, string>): Promise<string[]> {
+    cdn.shard.allowance = new FillAllowance();
+    const texts: string[] = [];
+    for (const agent of [...CHROMES, ...CHROMES])
+      texts.push((await cdn.get(path, { ...headers, "user-agent": agent })).text);
+    return texts;
+  }
+
+  test("gives no browser its picture against hotlinking", async () => {
+    const cdn = new TwoTiers({}, ({ headers }) => {
+      const body = headers.has("referer") ? "picture" : "no-hotlinking";
+      const picture = { "content-type": "image/png", "cache-control": "max-age=600", etag: `"${body}"` };
+      return { headers: { ...picture, vary: "User-Agent" }, body };
+    });
+    expect(await textsOf(cdn, "/tea.png", { referer: "http://site.test/" })).toEqual(Array(8).fill("picture"));
+  });
+
+  test("gives no browser its page in the default language", async () => {
+    const cdn = new TwoTiers({ ttl: { pageSeconds: 300 } }, ({ headers }) => {
+      const language = headers.get("accept-language") ?? "en";
+      const page = { "content-type": "text/html", "content-language": language };
+      return { headers: { ...page, vary: "User-Agent" }, body: `<html>${language}` };
+    });
+    expect(await textsOf(cdn, "/tea", { "accept-language": "de" })).toEqual(Array(8).fill("<html>de"));
+  });
+});
+
+test("a new browser needs no scout of a page that was private for others", async () => {
+  const { cdn, costOf } = site({}, { vary: "User-Agent", "cache-control": "private" });
+  await costOf(CHROMES);
+  expect((await cdn.get("/app.js", { "user-agent": OLD_SAFARI })).cache).toContain("meridian-edge;fwd=bypass");
+});
+
+test("a page that was private sets browsers apart once it is cacheable", async () => {
+  const page = { "content-type": "text/html", vary: "User-Agent" };
+  const { cdn, origin } = site({}, { ...page, "cache-control": "private" });
+  const get = (agent: string, headers = {}) => cdn.get("/tea", { "user-agent": agent, ...headers });
+  for (const agent of CHROMES) await get(agent);
+  origin.headers = page;
+  for (const agent of [OLD_SAFARI, OLD_SAFARI, OLD_SAFARI, chrome(130), chrome(130)]) await get(agent);
+  for (const cookie of ["view=1", "view=2", "view=3"]) await get(chrome(130), { cookie });
+  expect((await get(chrome(130), { cookie: "view=4" })).cache).toContain("meridian-shard;hit");
+  expect((await get(OLD_SAFARI, { cookie: "view=4" })).cache).toContain("detail=compared");
 });
 
 describe("the one script that release 0.26 stored for all browsers", () => {
