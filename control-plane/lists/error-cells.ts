@@ -9,8 +9,11 @@ const MARKED = String.raw`${WORD}[!?]|#\p{Lu}[/.]\p{Lu}\.?`;
 /** The errors without a mark: `#N/A` in German, Turkish, Hungarian, Czech and Slovak, and a cell that still loads. */
 const UNMARKED = "#(?:NV|YOK|HIÁNYZIK|NENÍ_K_DISPOZICI|NEDOSTUPN[ÝÉ]|GETTING_DATA)";
 const ERROR = new RegExp(String.raw`^(?:${MARKED}|${UNMARKED}|Err:5\d\d)$`, "u");
-/** LibreOffice translates the word in `Err:502`. A tag such as `product:502` has this form too. */
-const NUMBERED_ERROR = /^(?!(?:url|prefix|tag|host)\b)\p{L}+ ?: ?5\d\d$/iu;
+/**
+ * LibreOffice translates the word in `Err:502`, and never writes it in lower case. A tag such as `Product:502` has this
+ * form too, and a part of a URL such as `w:500` nearly has it.
+ */
+const NUMBERED_ERROR = /^(?!(?:Url|URL|Prefix|PREFIX|Tag|TAG|Host|HOST)\b)[\p{Lu}\p{Lo}]\p{L}* ?: ?5\d\d$/u;
 const LIKE_AN_ERROR = new RegExp(String.raw`^(?:#\p{Lu}[\p{Lu}/_.]+(?:[\t,;|]|$)|(?:${MARKED}|${UNMARKED}) )`, "u");
 
 /** No error has more characters. */

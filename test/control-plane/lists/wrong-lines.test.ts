@@ -125,6 +125,14 @@ describe("a refusal", () => {
   });
 });
 
+test("a part of a URL such as w:500 is no error, so no URL is cut at its commas", () => {
+  const [listing, picture] = [`${H}/p,1,2`, `${H}/i?t=a,w:500,q:80`];
+  const purged = [{ value: listing }, { value: picture }].map((scope) => expect.objectContaining(scope));
+  expect(readList(`url:${listing}\nurl:${picture}`)).toMatchObject({ scopes: expect.arrayContaining(purged) });
+  const filtered = `${H}/s?f=a;max:500;b`;
+  expect(readUrls(`url:${filtered}`)).toMatchObject({ scopes: [{ value: filtered }], warnings: [] });
+});
+
 describe("the dashboard's form", () => {
   const typed = (urls: string) => ({ urls, prefixes: "", tags: "", hosts: "" });
 
