@@ -91,6 +91,26 @@ describe("an origin that treats fills differently", () => {
     });
     expect(await textsOf(cdn, "/tea", { "accept-language": "de" })).toEqual(Array(8).fill("<html>de"));
   });
+
+  test("redirects no browser of a crowd, although one browser's fill differs before the others arrive", async () => {
+    const cdn = new TwoTiers({}, ({ headers }) => {
+      const page = { "content-type": "text/html", "cache-control": "max-age=600", vary: "User-Agent" };
+      return headers.has("accept-language")
+        ? { headers: page }
+        : { status: 302, headers: { ...page, location: "/en" } };
+    });
+    // A shield would compare each fill with the scout that its request names.
+    cdn.shard.upstream = cdn.shield.upstream;
+    const visits = CHROMES.map((agent) => cdn.get("/tea", { "accept-language": "de", "user-agent": agent }));
+    expect((await Promise.all(visits)).map(({ status }) => status)).toEqual([200, 200, 200, 200]);
+  });
+});
+
+test("browsers that come once after a scout leave their variants in the cache", async () => {
+  const { cdn, costOf } = site();
+  cdn.shard.allowance = new FillAllowance();
+  await costOf([OLD_SAFARI, ...CHROMES]);
+  expect(await costOf(CHROMES)).toBe(0);
 });
 
 test("a new browser needs no scout of a page that was private for others", async () => {
