@@ -160,8 +160,8 @@ describe.skipIf(executable === undefined)(`a deployment's dashboard${reason}`, (
     await refreshUntil(/The origin site failed 1 min ago[\s\S]*Most requests failed 1 min ago/);
     expect(await verdict().getAttribute("class")).toContain("warn");
 
-    await inTurn(() => site.pass(3_600_000));
-    await refreshUntil(/The origin site failed 1 h ago/);
+    await inTurn(() => site.pass(600_000));
+    await refreshUntil(/The origin site failed 11 min ago/);
 
     await visit("/", "/tea", "/tea", "/tea");
     await refreshUntil(/Your site is up/);
