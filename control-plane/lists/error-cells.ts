@@ -8,12 +8,8 @@ const WORD = String.raw`#[¡¿]?[\p{Lu}\p{Lo}][\p{Lu}\p{Lo}\p{Lm}\p{M}/_.0]*`;
 const MARKED = String.raw`${WORD}[!?]|#\p{Lu}[/.]\p{Lu}\.?`;
 /** The errors without a mark: `#N/A` in German, Turkish, Hungarian, Czech and Slovak, and a cell that still loads. */
 const UNMARKED = "#(?:NV|YOK|HIÁNYZIK|NENÍ_K_DISPOZICI|NEDOSTUPN[ÝÉ]|GETTING_DATA)";
+/** Translations of `Err:502` are left out, because a tag or a part of a URL, such as `Size:500`, has their form. */
 const ERROR = new RegExp(String.raw`^(?:${MARKED}|${UNMARKED}|Err:5\d\d)$`, "u");
-/**
- * LibreOffice translates the word in `Err:502`, and never writes it in lower case. A tag such as `Product:502` has this
- * form too, and a part of a URL such as `w:500` nearly has it.
- */
-const NUMBERED_ERROR = /^(?!(?:Url|URL|Prefix|PREFIX|Tag|TAG|Host|HOST)\b)[\p{Lu}\p{Lo}]\p{L}* ?: ?5\d\d$/u;
 const LIKE_AN_ERROR = new RegExp(String.raw`^(?:#\p{Lu}[\p{Lu}/_.]+(?:[\t,;|]|$)|(?:${MARKED}|${UNMARKED}) )`, "u");
 
 /** No error has more characters. */
@@ -27,14 +23,10 @@ export const AS_COMMENT =
 
 const bare = (cell: string): string => cell.trim().replace(/^"(.*)"$/, "$1");
 
-/** Whether a cell is an error even where any word may be a tag. */
-export const isErrorTag = (cell: string): boolean => cell.length <= ERROR_CHARACTERS && ERROR.test(bare(cell));
-
-export const isErrorCell = (cell: string): boolean =>
-  isErrorTag(cell) || (cell.length <= ERROR_CHARACTERS && NUMBERED_ERROR.test(bare(cell)));
+export const isErrorCell = (cell: string): boolean => cell.length <= ERROR_CHARACTERS && ERROR.test(bare(cell));
 
 /** Whether any cell of a line is an error, whichever separator the line has. */
-export const hasErrorCell = (line: string): boolean => /#|: ?5/.test(line) && line.split(/[\t,;|]/).some(isErrorCell);
+export const hasErrorCell = (line: string): boolean => /#|Err:/.test(line) && line.split(/[\t,;|]/).some(isErrorCell);
 
 /** Whether a comment could be an error that is not known here, such as `#FEHLT`, or one with words after it. */
 export const mayBeErrorCell = (comment: string): boolean => LIKE_AN_ERROR.test(comment.slice(0, ERROR_CHARACTERS));

@@ -5,7 +5,7 @@
 import { isJsonObject, type JsonMembers } from "../../config/runtime/parse-json.ts";
 import { jsonError } from "../input/json-error.ts";
 import { type Cell, hasUrl, SAMPLED_ROWS, TableScopes, URL_IN_TEXT } from "./columns.ts";
-import { ERROR_CELL, isErrorTag } from "./error-cells.ts";
+import { ERROR_CELL, isErrorCell } from "./error-cells.ts";
 import type { ItemKind } from "./items.ts";
 import {
   type ListOptions,
@@ -134,7 +134,7 @@ class JsonList {
   }
 
   #string(value: unknown, kind: ItemKind): ListRefusal | undefined {
-    if (isErrorTag(textOf(value))) return this.#refusal(value, ERROR_CELL);
+    if (isErrorCell(textOf(value))) return this.#refusal(value, ERROR_CELL);
     const items = typeof value === "string" ? (itemsOfValue(value, kind) ?? urlsInText(value)) : undefined;
     if (items === undefined) return this.#refusal(value, `it is not a URL or a path. ${SHAPES}`);
     return this.#scopes.add(this.#positionOf(value), items);

@@ -23,7 +23,7 @@ const linesIn = (detail: string): number[] => [...detail.matchAll(/line (\d+)/g)
 
 describe.each([
   ..."#N/A #DIV/0! #NAME? #ERROR! #REF! #NV #WERT! #Н/Д #ДЕЛ/0! #¡VALOR! #¿NOMBRE? #N/D! #YOK #HIÁNYZIK".split(" "),
-  ..."#NENÍ_K_DISPOZICI #Δ/Υ #ADRESSE! #スピル! #溢出! Err:502 Fehler:502 Ошибка:508".split(" "),
+  ..."#NENÍ_K_DISPOZICI #Δ/Υ #ADRESSE! #スピル! #溢出! Err:502".split(" "),
 ])("the error %s", (error) => {
   test("refuses the list in place of a URL, in any row", () => {
     const rows: ((url: string) => string)[] = [
@@ -71,6 +71,10 @@ describe.each([
   test("refuses the list in the main column, even beside an image's URL", () => {
     expect(linesIn(refused(`URL,Image\n${A},${A}.png\n${error},${B}.png`))).toEqual([3]);
   });
+});
+
+test("a translation of Err:502 among URLs is refused like any other wrong line", () => {
+  expect(linesIn(refused(`${A}\nFehler:502\n${B}`))).toEqual([2]);
 });
 
 test("an error is no prefix, host or tag, but a tag may look similar", () => {
@@ -129,7 +133,7 @@ test("a part of a URL such as w:500 is no error, so no URL is cut at its commas"
   const [listing, picture] = [`${H}/p,1,2`, `${H}/i?t=a,w:500,q:80`];
   const purged = [{ value: listing }, { value: picture }].map((scope) => expect.objectContaining(scope));
   expect(readList(`url:${listing}\nurl:${picture}`)).toMatchObject({ scopes: expect.arrayContaining(purged) });
-  const filtered = `${H}/s?f=a;max:500;b`;
+  const filtered = `${H}/s?f=a;Size:500;b`;
   expect(readUrls(`url:${filtered}`)).toMatchObject({ scopes: [{ value: filtered }], warnings: [] });
 });
 
