@@ -19,7 +19,7 @@ test("a line names the upload without its query", () => {
 
 test("a line says that a dropped upload was not sent", () => {
   expect(linesFor(["/document"], "dropped")).toEqual([
-    "PUT /document was not sent to the origin: its client gave up while the region was busy.",
+    "PUT /document was not sent to the origin: its client gave up while the region was busy or restarting.",
   ]);
 });
 
