@@ -1,5 +1,5 @@
 // Debian's Django with its own login, CSRF check, `cache_page` and languages, behind the configuration that `init`
-// writes.
+// writes. Django sends `Vary: Cookie`, so its owner has listed the analytics cookies.
 
 import { randomUUID } from "node:crypto";
 import { utimes } from "node:fs/promises";
@@ -8,7 +8,7 @@ import { beforeAll, expect, test } from "vitest";
 import { load, send, workingCopy } from "./app.node.ts";
 import { requirePackages } from "./debian.node.ts";
 import { expectHitsOnReturn } from "./hits.node.ts";
-import { freePorts, meridianBefore } from "./meridian.node.ts";
+import { freePorts, meridianWith, settingsOf, writtenByInit } from "./meridian.node.ts";
 import { serve } from "./program.node.ts";
 import { bothWays, openBrowser, type Ways } from "./visitors.node.ts";
 
@@ -29,7 +29,9 @@ beforeAll(async () => {
 });
 beforeAll(async () => {
   const browser = await openBrowser();
-  const cdn = await meridianBefore(direct, ports.cdn);
+  const written = await settingsOf(await writtenByInit(direct));
+  const routes = written.routes.map((route) => ({ ...route, ignoreCookies: ["_ga", "_fbp"] }));
+  const cdn = await meridianWith(`export default ${JSON.stringify({ ...written, routes })};`, ports.cdn);
   ways = { browser, direct, through: cdn.url };
   return () => browser.close().finally(cdn.stop);
 });

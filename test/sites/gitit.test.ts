@@ -83,7 +83,7 @@ test("pages become hits", async () => {
 
 test("prefetch and explain take the route that browsers take", async () => {
   await save(direct, "Keemun", "Smoky");
-  await cdn.command("prefetch", `${cdn.url}/Keemun`);
+  await cdn.command("prefetch", `${cdn.url}/Keemun`, "--wait");
   expect((await send(`${cdn.url}/Keemun`, { "accept-encoding": "gzip, deflate, br, zstd" })).isHit).toBe(true);
   expect(JSON.parse(await cdn.command("explain", `${cdn.url}/Keemun`, "--json")).route).toBe("all");
 });

@@ -25,7 +25,7 @@ let relay: Program;
 
 beforeAll(async () => {
   const origins = { wiki: { url: `http://127.0.0.1:${ports.site}` } };
-  const routes = [{ name: "all", origin: "wiki" }];
+  const routes = [{ name: "all", origin: "wiki", ignoreCookies: ["_ga", "_ga_*", "_fbp"] }];
   cdn = await startCdn({ input: { origins, routes, regions: { weur: {}, apac: {} } } });
   return () => cdn.end();
 });

@@ -39,17 +39,21 @@ export async function meridianBefore(
   initFlags: readonly string[] = [],
   regions?: string,
 ): Promise<Meridian> {
-  return meridianWith(await run(process.execPath, [COMMAND, "init", site, "--print", ...initFlags]), port, regions);
+  return meridianWith(await writtenByInit(site, initFlags), port, regions);
 }
 
 /** The deployed script under the platform's rules, with the routes of `init` and three regions. */
 export async function meridianOnPlatform(site: string): Promise<Meridian> {
-  const configuration = await run(process.execPath, [COMMAND, "init", site, "--print"]);
+  const configuration = await writtenByInit(site);
   const config = { ...(await settingsOf(configuration)), regions: { weur: {}, enam: {}, apac: {} } };
   const platform = await startPlatform({ config, entry: WITHOUT_TIMEOUTS });
   const { url, env } = platform;
   return { url, env, configuration, command: commandWith(env), stop: () => platform.stop() };
 }
+
+/** The text of the configuration that `init` writes for a site. */
+export const writtenByInit = (site: string, flags: readonly string[] = []): Promise<string> =>
+  run(process.execPath, [COMMAND, "init", site, "--print", ...flags]);
 
 /** What the text of a configuration exports. */
 export async function settingsOf(configuration: string): Promise<ConfigInput> {
