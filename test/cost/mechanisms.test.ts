@@ -3,10 +3,10 @@
 // The second run, with new isolates, checks only the bounds: a mechanism may have nothing to add there.
 
 import { describe, expect, test } from "vitest";
-import { SECOND_RUN } from "../run/second-run.ts";
 import { MUTATIONS, SPEED_MUTANTS } from "../sim/mutants.ts";
 import { mutableScript } from "./isolate.node.ts";
 import { MECHANISMS } from "./mechanisms.node.ts";
+import { IS_SECOND_RUN } from "./slow-site.node.ts";
 
 const scriptWith = await mutableScript();
 
@@ -15,8 +15,8 @@ describe.each(MECHANISMS)("$name", ({ mutant, situation, counts, atMost, play })
     expect(await play(scriptWith())).toBeLessThanOrEqual(atMost);
   });
 
-  test(`it is more with the mutant ${mutant}`, async ({ task, skip }) => {
-    skip(task.file.projectName === SECOND_RUN);
+  if (IS_SECOND_RUN) return;
+  test(`it is more with the mutant ${mutant}`, async () => {
     expect(MUTATIONS.map(({ name }) => name)).toContain(mutant);
     expect(await play(scriptWith(mutant))).toBeGreaterThan(atMost);
   });
