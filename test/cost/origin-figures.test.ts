@@ -60,6 +60,24 @@ describe.each(["one", "new"] as const)("in the world of %s isolates", (world) =>
     expect(visits.filter(({ took }) => took > 1_000)).toEqual([]);
     expect([site.fetched.length, (await shown(site)).originRequests]).toEqual([5, received]);
   });
+
+  test("a quick origin fetch costs the meter no more calls than a hit", async () => {
+    const headers = { "cache-control": "private" };
+    const respond = ({ url }: Request, site: WholeSite) =>
+      site.wait(200).then(() => page("a page", url.endsWith("/account") ? headers : {}));
+    const site = await WholeSite.start({ world, config: { regions }, respond });
+    const { requests } = site.platform.parts.usage;
+    const costOf = async (path: string) => {
+      await site.pass(120_000);
+      const [calls, fetches] = [requests.meter + requests.alarm, site.fetched.length];
+      await site.get(path);
+      await site.pass(60_000);
+      return { calls: requests.meter + requests.alarm - calls, fetches: site.fetched.length - fetches };
+    };
+    const [fetched, hit] = [await costOf("/account"), await costOf("/start")];
+    expect([fetched.fetches, hit.fetches]).toEqual([1, 0]);
+    expect(fetched.calls).toBeLessThanOrEqual(hit.calls);
+  });
 });
 
 const CRAWLER = { "user-agent": "Mozilla/5.0 (compatible; Googlebot/2.1; +http://www.google.com/bot.html)" };
