@@ -13,7 +13,6 @@ import {
   isWithin,
   lostByMove,
   named,
-  ownGuardsOf,
   pathsOf,
   sharesRequests,
 } from "./route-order.ts";
@@ -36,6 +35,12 @@ export const ownActionsOf = memoizedFor((route: Route): Actions => layersOf(rout
 /** Whether `later` has its own action `name`, and `route` lacks it or has a different one. */
 export const lacksGuard = (route: Route, later: Route, name: keyof Actions): boolean =>
   ownActionsOf(later)[name] !== undefined && !isSameRule(route.actions?.[name], later.actions?.[name]);
+
+/** The guards that a route adds to the site's. */
+export const ownGuardsOf = memoizedFor((route: Route): readonly Guard[] => {
+  const { site, route: own } = layersOf(route);
+  return CLOSING.filter((name) => own[name] && !isSameRule(own[name], site[name]));
+});
 
 /**
  * Whether the route's author has decided about this guard, with a rule or with `false`. One kind of credentials may

@@ -3,7 +3,6 @@
 // other hosts the site's still holds, so only `password: false` opens a route.
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
-import { ownGuardsOf } from "../../config/schema/route-order.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { layersOf } from "../../config/schema/site-actions.ts";
 import { anyOf, hostOf, type RouteSubject } from "./match-route.ts";
@@ -11,13 +10,9 @@ import { anyOf, hostOf, type RouteSubject } from "./match-route.ts";
 /** The names of the secrets that hold a route's passwords: the site-wide one, and the route's own. */
 export type Passwords = Readonly<Partial<Record<"site" | "route", string>>>;
 
-const hasOwnPassword = (route: Route): boolean => ownGuardsOf(route).includes("password");
-
 const rulesOf = memoizedFor((route: Route) =>
   Object.entries(layersOf(route)).flatMap(([layer, { password }]) =>
-    password && (layer === "site" || hasOwnPassword(route))
-      ? [{ layer, secret: password.secret, covers: anyOf(password.hosts) }]
-      : [],
+    password ? [{ layer, secret: password.secret, covers: anyOf(password.hosts) }] : [],
   ),
 );
 
@@ -39,4 +34,4 @@ export function replacesSitePassword(route: Route, other: Route, subject: RouteS
 
 /** Whether `route` has its own password while `other` has a site-wide one. Hosts are not considered. */
 export const mayReplaceSitePassword = (route: Route, other: Route): boolean =>
-  hasOwnPassword(route) && layersOf(other).site.password !== undefined;
+  layersOf(route).route.password !== undefined && layersOf(other).site.password !== undefined;

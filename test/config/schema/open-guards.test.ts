@@ -393,18 +393,6 @@ function exportOf(text: string): object {
   return JSON.parse(JSON.stringify(runInNewContext(code, { defineConfig: (config: object) => config })));
 }
 
-test.each([
-  ["site.test", "/admin/IMG.JPG", "admin"],
-  ["site.test", "/cart/IMG.JPG", "cart"],
-  ["staging.test", "/cart/IMG.JPG", "cart"],
-  ["staging.test", "/admin/IMG.JPG", "ambiguous"],
-])("the copy of staging's password that marks an exception leaves %s%s %s", (host, path, expected) => {
-  const cart = { ...at("cart", "/cart/*"), mode: "bypass" };
-  const { routes } = configOf({ actions: STAGING, routes: [at("files", "*.jpg", STAGING), ADMIN, cart, ALL] });
-  const choice = chooseRoute(routes, { host, path, method: "GET", meets: () => true }, "strict");
-  expect(choice.kind === "route" ? choice.route.name : choice.kind).toBe(expected);
-});
-
 test("every configuration of the manual and the examples loads, also with a password for staging", () => {
   const blocks = readTree(".md").flatMap(({ text }) => [...text.matchAll(/^```ts\n(.*?)^```/gms)]);
   const files = readTree(".config.ts").filter(({ path }) => path.startsWith("config/"));
