@@ -10,7 +10,6 @@
 // makes no difference while a product is sold out, but it does once the product has a price.
 
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
-import { isHtml } from "../http/freshness.ts";
 import { isOriginError } from "../http/store.ts";
 import type { ResponseOutline } from "../tier/wire.ts";
 import { verdictOf } from "./agreement.ts";
@@ -303,12 +302,12 @@ function withSample(known: Known, sample: Sample, now: EpochMillis): Known {
 }
 
 function afterPrivate(known: Known, observed: Observed<"private">, now: EpochMillis): Known {
-  const { visitor, response, blamed, sentAt } = observed;
+  const { visitor, response, isHtml, blamed, sentAt } = observed;
   const { fills } = known;
   const isLikeFill = fills.kind === "doubted" && response.unless === undefined && visitor.traits.length === 0;
   return {
     ...(isLikeFill ? withFills(known, UNKNOWN) : known),
-    markers: marked(known.markers, visitor, { ...response, isHtml: observed.isHtml }, now),
+    markers: marked(known.markers, visitor, { ...response, isHtml }, now),
     comparisons: differed(known.comparisons, blamed, sentAt, now),
   };
 }
@@ -389,29 +388,27 @@ function afterFailedFill(known: Known, now: EpochMillis): Known {
 }
 
 /**
- * The state of a URL's fills after a purge. The expected status and type remain, so no new scout is needed. A page has
- * probably been edited. But a file's first fill must still have its scout's content, or it may be "no hotlinking".
+ * What is still known of a URL after a purge. The expected status and type remain, so no new scout is needed. Cookies
+ * that have changed the page are remembered too.
  */
-function fillsAfterPurge(fills: Fills): Fills {
-  if (fills.kind === "shared" || fills.kind === "failing") return { kind: "shared" };
-  if (fills.kind !== "scouted") return UNKNOWN;
-  const { scout } = fills;
-  return { kind: "scouted", scout: scout.isFile && !isHtml(scout.type) ? scout : withoutContent(scout) };
-}
-
-/** What is still known of a URL after a purge. Cookies that have changed the page are remembered. */
 function afterPurge(known: Known): Known {
   const { fills, page } = known;
+  const isShared = fills.kind === "shared" || fills.kind === "failing";
+  const isScouted = fills.kind === "scouted";
   return {
     ...known,
-    fills: fillsAfterPurge(fills),
+    fills: isShared
+      ? { kind: "shared" }
+      : isScouted
+        ? { kind: "scouted", scout: withoutContent(fills.scout) }
+        : UNKNOWN,
     page: page && { ...page, isPurged: true },
     comparisons: forgetAgreement(known.comparisons),
     samples: [],
     unconfirmed: undefined,
     markers: lapsed(known.markers),
     spareFills: SPARE_FILLS,
-    isFillDue: fills.kind === "scouted",
+    isFillDue: isScouted,
     retryAfter: RETRY_VISITORS,
   };
 }

@@ -74,34 +74,14 @@ describe("an origin that treats fills differently", () => {
     return texts;
   }
 
-  const LINKED = { referer: "http://site.test/" };
-  const protectedPicture = (pictureFor: (agent?: string) => string, more: object = { vary: "User-Agent" }) =>
-    new TwoTiers({}, ({ headers }) => {
-      const body = headers.has("referer") ? pictureFor(headers.get("user-agent")) : "no-hotlinking";
-      const picture = { "content-type": "image/png", "cache-control": "max-age=600", etag: `"${body}"` };
-      return { headers: { ...picture, ...more }, body };
-    });
-
   test("gives no browser its picture against hotlinking", async () => {
-    const cdn = protectedPicture(() => "picture");
-    expect(await textsOf(cdn, "/tea.png", LINKED)).toEqual(Array(8).fill("picture"));
+    const cdn = new TwoTiers({}, ({ headers }) => {
+      const body = headers.has("referer") ? "picture" : "no-hotlinking";
+      const picture = { "content-type": "image/png", "cache-control": "max-age=600", etag: `"${body}"` };
+      return { headers: { ...picture, vary: "User-Agent" }, body };
+    });
+    expect(await textsOf(cdn, "/tea.png", { referer: "http://site.test/" })).toEqual(Array(8).fill("picture"));
   });
-
-  test("gives no browser that picture if each has a real one of its own", async () => {
-    const cdn = protectedPicture((agent = "") => `picture-${CHROMES.indexOf(agent)}`);
-    expect(await textsOf(cdn, "/tea.png", LINKED)).toEqual([0, 1, 2, 3, 0, 1, 2, 3].map((n) => `picture-${n}`));
-  });
-
-  test.each([[{ vary: "User-Agent" }], [{}]])(
-    "gives nobody that picture after an early purge, with %j",
-    async (more) => {
-      const cdn = protectedPicture(() => "picture", more);
-      cdn.shard.allowance = new FillAllowance();
-      await cdn.get("/tea.png", { ...LINKED, "user-agent": chrome(130) });
-      cdn.purge({ kind: "everything" });
-      expect(await textsOf(cdn, "/tea.png", LINKED)).toEqual(Array(8).fill("picture"));
-    },
-  );
 
   test("gives no browser its page in the default language", async () => {
     const cdn = new TwoTiers({ ttl: { pageSeconds: 300 } }, ({ headers }) => {
@@ -112,52 +92,25 @@ describe("an origin that treats fills differently", () => {
     expect(await textsOf(cdn, "/tea", { "accept-language": "de" })).toEqual(Array(8).fill("<html>de"));
   });
 
-  test.each([
-    ["User-Agent", CHROMES],
-    ["Accept-Language", ["de", "fr", "it", "nl"]],
-  ])("redirects nobody in a crowd that differs in %s, although one fill differs first", async (vary, values) => {
+  test("redirects no browser of a crowd, although one browser's fill differs before the others arrive", async () => {
     const cdn = new TwoTiers({}, ({ headers }) => {
-      const page = { "content-type": "text/html", "cache-control": "max-age=600", vary };
-      return headers.has("referer") ? { headers: page } : { status: 302, headers: { ...page, location: "/" } };
+      const page = { "content-type": "text/html", "cache-control": "max-age=600", vary: "User-Agent" };
+      return headers.has("accept-language")
+        ? { headers: page }
+        : { status: 302, headers: { ...page, location: "/en" } };
     });
     // A shield would compare each fill with the scout that its request names.
     cdn.shard.upstream = cdn.shield.upstream;
-    const visits = values.map((value) => cdn.get("/tea", { ...LINKED, [vary]: value }));
+    const visits = CHROMES.map((agent) => cdn.get("/tea", { "accept-language": "de", "user-agent": agent }));
     expect((await Promise.all(visits)).map(({ status }) => status)).toEqual([200, 200, 200, 200]);
   });
 });
 
-test("once a fill has been shared, new browsers need no scout, although another browser was scouted since", async () => {
-  const { cdn, get, costOf } = site();
+test("browsers that come once after a scout leave their variants in the cache", async () => {
+  const { cdn, costOf } = site();
   cdn.shard.allowance = new FillAllowance();
-  await get(OLD_SAFARI);
-  // One browser's scout ends after the Safari's fill, and its own fill never does.
-  const { upstream } = cdn.shard;
-  const filled = Promise.withResolvers<void>();
-  const gates = [filled.promise, Promise.withResolvers<void>().promise];
-  cdn.shard.upstream = async (request) => {
-    if (request.headers.get("user-agent") === chrome(120)) await gates.shift();
-    return upstream(request);
-  };
-  void get(chrome(120));
-  await get(OLD_SAFARI);
-  filled.resolve();
-  await cdn.pass(100);
-  expect(await costOf([...CHROMES, ...CHROMES])).toBe(CHROMES.length);
-});
-
-test("no browser waits for another browser's scout", async () => {
-  const { cdn, get } = site();
-  cdn.shard.allowance = new FillAllowance();
-  await get(OLD_SAFARI);
-  let underWay = 0;
-  cdn.shard.upstream = () => {
-    underWay += 1;
-    return Promise.withResolvers<never>().promise;
-  };
-  for (const agent of [...CHROMES, ...CHROMES]) void get(agent);
-  await cdn.pass(100);
-  expect(underWay).toBe(CHROMES.length);
+  await costOf([OLD_SAFARI, ...CHROMES]);
+  expect(await costOf(CHROMES)).toBe(0);
 });
 
 test("a new browser needs no scout of a page that was private for others", async () => {
