@@ -17,15 +17,15 @@ const ORIGIN = { url: "https://origin.test", place: "enam" };
 
 interface Outage {
   readonly origins?: object;
-  /** The origin accepts requests and never responds, and visitors leave after 20 seconds. */
-  readonly hangs?: true;
+  /** From this minute on, an origin that is down accepts requests and never responds. Visitors leave after 20 seconds. */
+  readonly hangsFrom?: number;
   readonly isDownIn: (minute: number) => boolean;
   readonly requestsIn: (minute: number) => number;
 }
 
 /** Plays an outage. Returns the visitors' statuses, and each series with its value at the end of each minute. */
-async function play({ origins = { site: ORIGIN }, hangs, isDownIn, requestsIn }: Outage) {
-  let isDown = false;
+async function play({ origins = { site: ORIGIN }, hangsFrom = MINUTES, isDownIn, requestsIn }: Outage) {
+  let [isDown, hangs] = [false, false];
   const site = await WholeSite.start({
     world: "new",
     config: { origins, routes: [{ name: "all", origin: "site", mode: "bypass" }] },
@@ -38,7 +38,7 @@ async function play({ origins = { site: ORIGIN }, hangs, isDownIn, requestsIn }:
   const scraped = new Map([['up{job="meridian"}', Array(MINUTES).fill("1")]]);
   for (let minute = 0; minute < MINUTES; minute++) {
     const endsAt = site.time.now + 60_000;
-    isDown = isDownIn(minute);
+    [isDown, hangs] = [isDownIn(minute), minute >= hangsFrom];
     const visits = await site.steadily(requestsIn(minute), 3_000, () => {
       const leaving = new AbortController();
       if (hangs) site.time.at(20_000, () => leaving.abort());
@@ -81,7 +81,7 @@ describe.skipIf(promtool === undefined)("with promtool (npm run observe -- --ins
   });
 
   test("a hanging origin pages somebody, although every visitor leaves before the timeout", async () => {
-    const { scraped } = await play({ hangs: true, isDownIn: (minute) => minute >= 1, requestsIn: () => 8 });
+    const { scraped } = await play({ hangsFrom: 0, isDownIn: (minute) => minute >= 1, requestsIn: () => 8 });
     expect(scraped.get(HEALTH)?.indexOf("2")).toBe(2);
     expectPages(scraped, (minute) => (minute >= 7 ? ["MeridianOriginBreakerOpen"] : []));
   });
@@ -92,6 +92,14 @@ describe.skipIf(promtool === undefined)("with promtool (npm run observe -- --ins
       requestsIn: (minute) => (minute < 2 ? 4 : 0),
     });
     expect(scraped.get(HEALTH)?.at(-1)).toBe("2");
+    expectPages(scraped, () => []);
+  });
+
+  test("one page that is abandoned some minutes after a restart pages nobody", async () => {
+    const requestsIn = (minute: number) => (minute < 2 ? 4 : Number(minute === 7));
+    const { scraped } = await play({ hangsFrom: 2, isDownIn: (minute) => minute >= 1, requestsIn });
+    const abandoned = [...scraped].find(([series]) => /"enam".*"abandoned"|"abandoned".*"enam"/.test(series));
+    expect([scraped.get(HEALTH)?.at(-1), abandoned?.[1].at(-1)]).toEqual(["2", "1"]);
     expectPages(scraped, () => []);
   });
 
