@@ -6,6 +6,9 @@
 // - The fill's response sets a cookie, such as `csrftoken`, whose value the body may contain.
 // - A guest got another strong ETag. A different body alone proves nothing, because many pages have a timestamp.
 // - The fill may be a one-off (one-off.ts), and does not have the visitor's ETag.
+//
+// A picture's first fill is also refused if its length or digest differs from the scout's, as that of a "no hotlinking"
+// notice does. Later fills are not compared, because an edit would look the same.
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { equalsWeakly } from "../http/entity-tag.ts";
@@ -14,7 +17,7 @@ import type { Sample } from "./comparisons.ts";
 import { uncleared } from "./decide.ts";
 import { isDeletion } from "./guest-cookies.ts";
 import { expectedOf, type Known } from "./known.ts";
-import { agrees, type ContentVerdict, compareContent, haveOtherTags } from "./outline.ts";
+import { agrees, type ContentVerdict, compareContent, comparePictures, haveOtherTags } from "./outline.ts";
 import { headOf } from "./suitability.ts";
 import { CROSS_ORIGIN } from "./traits.ts";
 import type { VisitorInfo } from "./visitor.ts";
@@ -35,25 +38,40 @@ const setsGuestCookies = ({ cookies = [] }: ResponseOutline): boolean => cookies
 export const needsWholeBody = ({ page }: Known): boolean =>
   page?.digest !== undefined && page.isFile !== true && setsGuestCookies(page);
 
-/** Compares a fill's response with visitors' responses. `unknown`: that needs a body which is not known yet. */
+/**
+ * `unknown`: the fill is not shared unless a body that is not known yet shows agreement. `presumed`: the fill is shared
+ * unless such a body shows a difference.
+ */
+export type FillVerdict = ContentVerdict | "presumed";
+
+/** A fill needs to match only one visitor's response, so the first of these verdicts that occurs is the result. */
+const BEST_FIRST: readonly FillVerdict[] = ["same", "presumed", "unknown"];
+
+/** Compares a fill's response with visitors' responses. */
 export function evaluateFill(
   fill: ResponseOutline,
   expected: readonly ResponseOutline[],
   { mayBeOneOff = false }: { readonly mayBeOneOff?: boolean } = {},
-): ContentVerdict {
+): FillVerdict {
   const setsCookies = setsGuestCookies(fill);
   if (expected.length === 0 && !setsCookies) return "same";
   const verdicts = expected
     .filter((other) => agrees(fill, other))
-    .map((other) => {
+    .map((other): FillVerdict => {
+      const picture = other.isSeenPicture ? comparePictures(fill, other) : "same";
+      if (picture === "different") return "different";
       const needsContent =
         setsCookies || (mayBeOneOff && mayDiffer(fill, other)) || (other.isGuests && haveOtherTags(fill, other));
-      if (!needsContent) return "same";
-      const verdict = compareContent(fill, other);
-      // Different ETags alone prove nothing: one file may have another tag when gzipped, or on a second server.
-      return verdict === "different" && (fill.digest === undefined || other.digest === undefined) ? "unknown" : verdict;
+      const content = needsContent ? compareBodies(fill, other) : "same";
+      return content === "same" && picture === "unknown" ? "presumed" : content;
     });
-  return verdicts.includes("same") ? "same" : verdicts.includes("unknown") ? "unknown" : "different";
+  return BEST_FIRST.find((verdict) => verdicts.includes(verdict)) ?? "different";
+}
+
+function compareBodies(fill: ResponseOutline, other: ResponseOutline): ContentVerdict {
+  const verdict = compareContent(fill, other);
+  // Different ETags alone prove nothing: one file may have another tag when gzipped, or on a second server.
+  return verdict === "different" && (fill.digest === undefined || other.digest === undefined) ? "unknown" : verdict;
 }
 
 /**

@@ -38,8 +38,8 @@ import type { Disagreement } from "./reasons.ts";
 export type Fills =
   | { readonly kind: "unknown" }
   /**
-   * A scout's response was cacheable, so a fill may follow. The flags record one fill that failed or did not match the
-   * scout's response; a second leads to `refused`.
+   * A scout's response was cacheable, so a fill may follow. `hasFailed` and `unmatched` record one fill that failed
+   * or differed; a second leads to `refused`.
    */
   | {
       readonly kind: "scouted";
@@ -50,7 +50,8 @@ export type Fills =
        */
       readonly cookies?: readonly string[] | undefined;
       readonly hasFailed?: boolean;
-      readonly hasDiffered?: boolean;
+      /** The scout that the first fill did not match. */
+      readonly unmatched?: ResponseOutline;
     }
   | { readonly kind: "shared" }
   /** The last fill failed. The origin may still serve some visitors, such as staff during maintenance. */

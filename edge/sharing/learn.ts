@@ -34,7 +34,15 @@ import {
   SPARE_FILLS,
 } from "./known.ts";
 import { afterUnconfirmed, type Unconfirmed } from "./one-off.ts";
-import { agrees, compareContent, hasContent, haveOtherLanguages, haveOtherTags, withoutContent } from "./outline.ts";
+import {
+  agrees,
+  compareContent,
+  comparePictures,
+  hasContent,
+  haveOtherLanguages,
+  haveOtherTags,
+  withoutContent,
+} from "./outline.ts";
 import type { Disagreement } from "./reasons.ts";
 import { headOf } from "./suitability.ts";
 import { CROSS_ORIGIN, isCookie } from "./traits.ts";
@@ -230,7 +238,16 @@ function afterError(before: Known, { limitedClient }: Observed<"error">): Known 
  */
 function withScout(fills: Fills & { readonly kind: "scouted" }, scout: ResponseOutline): Fills {
   if (fills.scout.isGuests && !scout.isGuests) return fills;
-  return { ...fills, scout: fills.hasDiffered ? { ...scout, isGuests: undefined } : scout };
+  return { ...fills, scout: fills.unmatched ? secondScout(fills.unmatched, scout) : scout };
+}
+
+/**
+ * What the second fill must match. Its content may differ, because the content may keep changing. The exception is a
+ * picture that both scouts got.
+ */
+function secondScout(first: ResponseOutline, second: ResponseOutline): ResponseOutline {
+  const isSeenPicture = comparePictures(first, second) === "different" ? undefined : second.isSeenPicture;
+  return { ...second, isGuests: undefined, isSeenPicture };
 }
 
 /**
@@ -245,7 +262,7 @@ function afterSecondScout(
 ): Fills {
   const { scout: first, fill } = doubt;
   const second = scouted.scout;
-  const again: Fills = { ...scouted, scout: { ...second, isGuests: undefined }, hasDiffered: true };
+  const again: Fills = { ...scouted, scout: secondScout(first, second), unmatched: first };
   if (fill === undefined || !agrees(second, fill)) {
     if (!isLikeGuest) return doubt;
     return agrees(second, first) ? refused(first, "fill-differs") : { ...doubt, scout: second };
@@ -363,7 +380,7 @@ function afterDifferentFill(known: Known, fill: ResponseOutline | undefined): Fi
   const scout = expectedOf(known);
   if (scout === undefined || fills.kind === "refused") return fills;
   // mutant: one-fill-decides, with true
-  if (fills.kind === "scouted" && fills.hasDiffered) return refused(scout, "fill-differs");
+  if (fills.kind === "scouted" && fills.unmatched) return refused(scout, "fill-differs");
   // A fill in another language is refused at once. Otherwise a second scout in that language would let all visitors get
   // it.
   const isTranslated = scout.isGuests && fill !== undefined && agrees(scout, fill) && haveOtherLanguages(scout, fill);
@@ -394,7 +411,8 @@ function afterFailedFill(known: Known, now: EpochMillis): Known {
 function afterPurge(known: Known): Known {
   const { fills, page } = known;
   const isShared = fills.kind === "shared" || fills.kind === "failing";
-  const isScouted = fills.kind === "scouted";
+  // A picture's scout is of no use without its content.
+  const isScouted = fills.kind === "scouted" && !fills.scout.isSeenPicture;
   return {
     ...known,
     fills: isShared

@@ -10,3 +10,7 @@ export type PrivateReason = StoreRefusal | "bypass-cookie" | "cross-origin" | "p
 
 export const isDisagreement = (reason: string): reason is Disagreement =>
   reason === "fill-differs" || reason === "fill-fails";
+
+/** Whether only a shard can tell that a reason has ended, because that takes reading the page (`pageSeconds`). */
+export const isFoundByReading = (reason: string | undefined): boolean =>
+  reason === "form-token" || reason === "fragment";

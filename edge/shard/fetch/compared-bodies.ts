@@ -11,12 +11,12 @@ import { gathered } from "../../body/whole-body.ts";
 import { hasPageLifetime } from "../../http/freshness.ts";
 import { isOriginError } from "../../http/store.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
-import { evaluateFill } from "../../sharing/agreement.ts";
+import { evaluateFill, type FillVerdict } from "../../sharing/agreement.ts";
 import { digesting, digestOf } from "../../sharing/content.ts";
 import { mayBeOneOff } from "../../sharing/one-off.ts";
 import {
-  type ContentVerdict,
   haveOtherLanguages,
+  isPicture,
   isStrong,
   isTaggedFile,
   outlineOf,
@@ -43,6 +43,7 @@ export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): 
   const isWanted =
     visitor.cookies.length > 0 ||
     isStrong(headers.get("etag")) ||
+    isPicture(headers.get("content-type")) ||
     doubtedTraits(response, visitor).length > 0 ||
     mayBeOneOff(response, fetch);
   const max = isTaggedFile(response) ? COMPARED_FILE_BYTES : EDGE_LIMITS.entryBytes;
@@ -72,7 +73,7 @@ export function onceComparable(
   const { expects, request } = fetch;
   const { status, body } = response;
   if (expects === undefined || request.method !== "GET" || status === 304) return undefined;
-  if (isOriginError(status) || verdictOn(ports, { ...fetch, expects }, response) !== "unknown") return undefined;
+  if (isOriginError(status) || isFinal(verdictOn(ports, { ...fetch, expects }, response))) return undefined;
   const max = Math.min(isTaggedFile(response) ? COMPARED_FILE_BYTES : GATHERED_BYTES, flightMemory.allowance);
   const mayGather = body.kind === "stream" && status !== 206 && (body.length ?? 0) <= max;
   const whole = mayGather ? gathered(body, max, millis(SHARD_LIMITS.contentMillis), ports.after) : body;
@@ -88,14 +89,18 @@ export function disagreementOf(ports: FetchPorts, fetch: Fetch, response: Upstre
     const isUnlikeScout = expects.follows === "scout" && !expects.outlines().some((own) => isOriginError(own.status));
     return isUnlikeScout || meta?.differs ? "fill-fails" : undefined;
   }
-  return verdictOn(ports, { ...fetch, expects }, response) === "same" ? undefined : "fill-differs";
+  const verdict = verdictOn(ports, { ...fetch, expects }, response);
+  return verdict === "same" || verdict === "presumed" ? undefined : "fill-differs";
 }
+
+/** Whether no body can change a verdict. */
+const isFinal = (verdict: FillVerdict): boolean => verdict === "same" || verdict === "different";
 
 function verdictOn(
   { digester }: FetchPorts,
   { expects, policy, url }: Fetch & { readonly expects: Expectation },
   response: UpstreamResponse,
-): ContentVerdict {
+): FillVerdict {
   const { status, headers, body, meta, madeOf } = response;
   if (meta?.differs) return "different";
   // A cache's shared response needs no second comparison. Nor does a rendition, whose original was compared.
@@ -110,6 +115,6 @@ function verdictOn(
   const isUnproven = expects.follows === "scout" || expects.follows === "doubt";
   const doubts = { mayBeOneOff: isUnproven && mayBeOneOff(response, { policy, url }) };
   const byHeader = evaluateFill(withContent(fill, response, undefined), outlines, doubts);
-  if (byHeader !== "unknown" || body.kind !== "bytes" || status === 206) return byHeader;
+  if (isFinal(byHeader) || body.kind !== "bytes" || status === 206) return byHeader;
   return evaluateFill(withContent(fill, response, digestOf(digester, headers, body.bytes)), outlines, doubts);
 }

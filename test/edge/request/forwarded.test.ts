@@ -57,9 +57,11 @@ describe("on a cached route", () => {
       host: "origin.example",
       "user-agent": "Mozilla/5.0 (compatible; Meridian)",
       "accept-encoding": "br, gzip",
+      "x-forwarded-for": "192.88.99.1",
+      "x-real-ip": "192.88.99.1",
       "x-forwarded-proto": "https",
       "x-forwarded-host": "shop.example",
-      forwarded: "host=shop.example;proto=https",
+      forwarded: "for=192.88.99.1;host=shop.example;proto=https",
       "cdn-loop": "meridian",
       "surrogate-capability": 'meridian="Surrogate/1.0"',
       via: "1.1 meridian",
@@ -140,7 +142,7 @@ describe("on a cached route", () => {
       ),
     );
     expect(seen).toMatchObject({ cookie: "lang=de; session=1", authorization: "Bearer t" });
-    expect(seen).not.toHaveProperty("x-forwarded-for");
+    expect(seen["x-forwarded-for"]).toBe("192.88.99.1");
     expect(seen).not.toHaveProperty("x-other");
   });
 
@@ -319,7 +321,6 @@ describe("where everything is forwarded", () => {
     "upgrade",
     "x-named",
     "x-forwarded-port",
-    "x-real-ip",
     "true-client-ip",
     "cf-connecting-ip",
     "meridian-internal-context",
@@ -392,17 +393,20 @@ describe("where everything is forwarded", () => {
   });
 
   test.each([
-    ["a shared fill", route(), {}, []],
+    ["a shared fill", route(), {}, ["192.88.99.1"]],
     ["a request without the cache", route(), { extent: "everything" }, ["203.0.113.9"]],
     ["a route that forwards all", route({ forward: "all" }), {}, ["203.0.113.9"]],
     ["a bypassed route", bypass, {}, ["203.0.113.9"]],
-    ["an unknown address", bypass, { client: { scheme: "http", host: "h" } }, []],
-  ] as const)("X-Real-IP is sent exactly if X-Forwarded-For is: %s", (_name, rule, changes, addresses) => {
-    const seen = forward([["x-real-ip", "6.6.6.6"]], rule, changes);
-    for (const wanted of ["x-real-ip", "x-forwarded-for"]) {
-      expect(seen.filter(([name]) => name === wanted).map(([, value]) => value)).toEqual(addresses);
-    }
-  });
+    ["an unknown address", bypass, { client: { scheme: "http", host: "h" } }, ["192.88.99.1"]],
+  ] as const)(
+    "X-Real-IP and X-Forwarded-For have the client's address, or else a stranger's: %s",
+    (_name, rule, changes, addresses) => {
+      const seen = forward([["x-real-ip", "6.6.6.6"]], rule, changes);
+      for (const wanted of ["x-real-ip", "x-forwarded-for"]) {
+        expect(seen.filter(([name]) => name === wanted).map(([, value]) => value)).toEqual(addresses);
+      }
+    },
+  );
 
   test.each(["set", "add"])("a route may %s an X-Real-IP of its own, which is then the only one", (rule) => {
     const own = route({ mode: "bypass", actions: { request: { [rule]: { "X-Real-IP": "192.0.2.7" } } } });
@@ -438,9 +442,19 @@ describe("where everything is forwarded", () => {
     expect(named(seen)).toMatchObject({ cookie: "session=1", authorization: "Bearer t" });
   });
 
+  test.each(["set", "add"])("a route that uses %s for the address gives a prefetch the stranger's, once", (rule) => {
+    const own = { "X-Real-IP": { client: "address" }, "True-Client-IP": { client: "address" } };
+    const forwardsAll = route({ forward: "all", actions: { request: { [rule]: own } } });
+    const seen = forward([], forwardsAll, { client: { scheme: "http", host: "h" } });
+    expect(seen.filter(([name]) => name.endsWith("-ip"))).toEqual([
+      ["x-real-ip", "192.88.99.1"],
+      ["true-client-ip", "192.88.99.1"],
+    ]);
+  });
+
   test("a host that could break out of Forwarded is quoted", () => {
     const seen = named(forward([], bypass, { client: { scheme: "http", host: 'a";for="b\\' } }));
-    expect(seen.forwarded).toBe('host="a\\";for=\\"b\\\\";proto=http');
+    expect(seen.forwarded).toBe('for=192.88.99.1;host="a\\";for=\\"b\\\\";proto=http');
   });
 
   test("Via and CDN-Loop get our member, and a trace continues under our span", () => {

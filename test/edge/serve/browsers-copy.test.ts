@@ -18,7 +18,7 @@ test.each([
   [{ pageSeconds: 300 }, { "cache-control": "max-age=60" }, BY_DATE, 304],
   [{ defaultSeconds: 300 }, { "content-type": "application/rss+xml" }, BY_DATE, 304],
 ])("under %j, a page with %j responds to %j with %i", async (ttl, headers, conditions, status) => {
-  const cdn = new TwoTiers({ ttl }, () => ({ headers: { ...PAGE, ...headers }, body: "<p>Guest" }));
+  const cdn = new TwoTiers({ ttl }, () => ({ headers: { ...PAGE, ...headers }, body: "<!doctype html><p>Guest" }));
   const edge = cdn.newEdge();
   for (const _ of [1, 2, 3, 4]) await cdn.get("/", BROWSER, "GET", { edge });
   for (const [tier, from] of Object.entries({ edge: { edge }, shard: {} })) {

@@ -72,7 +72,7 @@ describe("behind a host that has had a response in its own cache for a day", () 
   function hosted(ttl: object, headers: Record<string, string>): TwoTiers {
     const world: TwoTiers = new TwoTiers({ ttl }, (seen) => {
       const age = `${86_400 + Math.floor((world.shield.now - start) / 1_000)}`;
-      const said = seen.headers.has("if-none-match") ? { status: 304 } : { body: "<p>Tea" };
+      const said = seen.headers.has("if-none-match") ? { status: 304 } : { body: "<!doctype html><p>Tea" };
       return { ...said, headers: { ...headers, etag: '"a"', age } };
     });
     const start = world.shield.now;

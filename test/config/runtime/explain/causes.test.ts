@@ -13,6 +13,8 @@ const HAS_REMEDY: Record<PrivateReason | "scout" | "other-cache", boolean> = {
   "fill-differs": true,
   "fill-fails": true,
   "form-token": true,
+  fragment: true,
+  "header-token": true,
   method: true,
   "must-understand": false,
   "never-usable": true,

@@ -24,24 +24,29 @@ describe("a URL with a cached page, and a fragment for htmx", () => {
     ["plain text", { ...HTML, ...vary }, "3 items"],
   ])("passes a fragment that is %s, and keeps the page", async (_, headers, body) => {
     const cdn = new TwoTiers({ ttl, framework: "htmx" }, (seen) =>
-      seen.headers.has("hx-request") ? { headers, body } : { headers: { ...HTML, ...vary }, body: "<p>Tea" },
+      seen.headers.has("hx-request")
+        ? { headers, body }
+        : { headers: { ...HTML, ...vary }, body: "<!doctype html><p>Tea" },
     );
     await inTurn(cdn, 3);
     for (const fragment of await inTurn(cdn, 4, HTMX)) expect(fragment).toMatchObject({ status: 200, text: body });
-    expect(await cdn.get("/", BROWSER)).toMatchObject({ text: "<p>Tea", cache: expect.stringContaining(";hit") });
+    expect(await cdn.get("/", BROWSER)).toMatchObject({
+      text: "<!doctype html><p>Tea",
+      cache: expect.stringContaining(";hit"),
+    });
   });
 
   test("gives no visitor the blank page of a dead program, whatever encoding they accept", async () => {
     let isDead = false;
     const cdn = new TwoTiers({ ttl, framework: "htmx" }, () => ({
       headers: { ...HTML, vary: "HX-Request, Accept-Encoding" },
-      body: isDead ? "" : "<p>Tea",
+      body: isDead ? "" : "<!doctype html><p>Tea",
     }));
     const cached = { ...BROWSER, "accept-encoding": "br" };
     await inTurn(cdn, 3, cached);
     await cdn.pass(301_000);
     isDead = true;
-    expect(await cdn.get("/", cached)).toMatchObject({ status: 200, text: "<p>Tea" });
+    expect(await cdn.get("/", cached)).toMatchObject({ status: 200, text: "<!doctype html><p>Tea" });
     for (const { status } of await inTurn(cdn, 3, { ...BROWSER, "accept-encoding": "gzip" })) expect(status).toBe(502);
   });
 });
@@ -50,7 +55,7 @@ test("a slow page reaches its visitor, although another encoding of it is stored
   const end = Promise.withResolvers<undefined>();
   const cdn = new TwoTiers({ ttl, sameForAll: true, compress: "off" }, (seen) => ({
     headers: { ...HTML, vary: "Accept-Encoding" },
-    body: "<p>Tea",
+    body: "<!doctype html><p>Tea",
     ...(seen.headers.get("accept-encoding") === "gzip" && { rest: () => end.promise }),
   }));
   const slow = cdn.get("/", { ...BROWSER, "accept-encoding": "gzip" });
@@ -59,7 +64,7 @@ test("a slow page reaches its visitor, although another encoding of it is stored
   expect(quick.cache).toContain("stored");
   await cdn.pass(5_000);
   end.resolve(undefined);
-  expect(await slow).toMatchObject({ status: 200, text: "<p>Tea" });
+  expect(await slow).toMatchObject({ status: 200, text: "<!doctype html><p>Tea" });
 });
 
 describe("a route that stores cookies, before a site that starts a session for each guest", () => {
@@ -68,7 +73,10 @@ describe("a route that stores cookies, before a site that starts a session for e
     let sessions = 0;
     return () => {
       const id = `9f86d081884c7d65${1000 + sessions++}`;
-      return { headers: { ...HTML, "set-cookie": `shop=${id}` }, body: `<a href="${linkWith(id)}">Cart</a>` };
+      return {
+        headers: { ...HTML, "set-cookie": `shop=${id}` },
+        body: `<!doctype html><a href="${linkWith(id)}">Cart</a>`,
+      };
     };
   }
 
