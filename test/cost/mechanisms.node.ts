@@ -24,7 +24,7 @@ interface Mechanism {
 }
 
 const MINUTE = 60_000;
-const SILENT_PAGE = { cacheControl: "public", body: "<p>Tea</p>" };
+const SILENT_PAGE = { cacheControl: "public", body: "<!doctype html><p>Tea</p>" };
 const IMAGE = { headers: subresourceHeaders("image") };
 
 export const MECHANISMS: readonly Mechanism[] = [

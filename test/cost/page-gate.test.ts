@@ -11,7 +11,8 @@ const scriptWith = await mutableScript();
 const ttl = { pageSeconds: 300 };
 const PLAIN = { "accept-encoding": "identity" };
 const ENCODINGS = ["gzip", "br", "identity"];
-const formWith = (token: number) => `<input type="hidden" name="_token" value="${1_000 + token}">`;
+const PAGE = "<!doctype html><p>Tea";
+const formWith = (token: number) => `${PAGE}<input type="hidden" name="_token" value="${1_000 + token}">`;
 
 /** An origin whose page has a new token in each response. */
 function formPages(headers = {}) {
@@ -99,11 +100,11 @@ describe("a page that was stored unread with the origin's TTL, which then become
   }
 
   test("is renewed by a 304 without a whole fetch, if its stored body passes the reading", async () => {
-    const { site, origin } = await storedPage(() => "<p>Tea");
+    const { site, origin } = await storedPage(() => PAGE);
     const before = { bodies: origin.bodies, requests: site.requests.length };
     await inTurn(site);
     await site.pass(200_000);
-    expect(new Set(await inTurn(site))).toEqual(new Set(["<p>Tea"]));
+    expect(new Set(await inTurn(site))).toEqual(new Set([PAGE]));
     expect([origin.bodies, site.requests.length]).toEqual([before.bodies, before.requests + 1]);
   });
 
@@ -113,8 +114,8 @@ describe("a page that was stored unread with the origin's TTL, which then become
   });
 
   test("still covers an outage", async () => {
-    const { site, origin } = await storedPage(() => "<p>Tea");
+    const { site, origin } = await storedPage(() => PAGE);
     origin.isDown = true;
-    expect(new Set(await inTurn(site))).toEqual(new Set(["<p>Tea"]));
+    expect(new Set(await inTurn(site))).toEqual(new Set([PAGE]));
   });
 });

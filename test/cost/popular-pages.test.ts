@@ -26,7 +26,8 @@ async function popular(first: object, route: object = {}, origin: object = { max
 const PRIVATE = { cacheControl: "private" };
 const MISSING = { cacheControl: "", status: 404 };
 const REDIRECT = { cacheControl: "", status: 302, headers: { location: "/b" } };
-const FORM = '<form method="post"><input type="hidden" name="csrf_token" value="4f9a1c7e2b8d4e6fa0c35d71"></form>';
+const FORM =
+  '<!doctype html><form method="post"><input type="hidden" name="csrf_token" value="4f9a1c7e2b8d4e6fa0c35d71"></form>';
 
 test.each<[string, object, object?, object?]>([
   ["private page", PRIVATE],
