@@ -37,6 +37,7 @@ export const CHANGES = {
   private: { headers: () => ({ "cache-control": "private" }) },
   "no-store": { headers: () => ({ "cache-control": "no-store" }) },
   "Set-Cookie": { headers: (serial) => ({ "set-cookie": `session=${serial}; HttpOnly` }) },
+  "a token in a header": { headers: (serial) => ({ "sw-context-token": `a1b2c3d4e5f6a7b8-${serial}` }) },
   "Vary: *": { headers: () => ({ vary: "*" }) },
   "a login": {
     visitorSends: (visitor) => (visitor % 2 === 1 ? { authorization: `Bearer member-${visitor}` } : {}),

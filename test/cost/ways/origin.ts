@@ -31,6 +31,8 @@ export interface Made {
   endedAt?: number;
 }
 
+/** The address of a request that no visitor has sent. */
+const STRANGER = "192.88.99.1";
 /** The other pages, for ESI. */
 const TEMPLATES: Readonly<Record<string, string>> = {
   "/frame": '<!doctype html><h1>Shop</h1><esi:include src="/tea"/>',
@@ -61,7 +63,8 @@ export class ChangingOrigin {
     if (pathname !== path) return this.#other(pathname);
     const { method, headers } = request;
     const isChanged = this.hasChanged && (this.#change.when?.(request) ?? true);
-    const requestInfo = { method, range: headers.get("range"), madeFor: headers.get("x-forwarded-for") };
+    const address = headers.get("x-forwarded-for");
+    const requestInfo = { method, range: headers.get("range"), madeFor: address === STRANGER ? null : address };
     const made: Made = { ...requestInfo, isAfterChange: this.hasChanged, isChanged };
     const serial = `${this.made.push(made)}`.padStart(4, "0");
     const change = isChanged ? this.#change : {};

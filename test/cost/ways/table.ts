@@ -119,7 +119,7 @@ const SAME_FOR_ALL = { route: { sameForAll: true }, except: ["a login", "another
 const UNCHANGED: Change = {};
 const WITH_TTL = { "cache-control": "max-age=300" };
 /** Only `pageSeconds` reads a body, so these are the checks of a response with a TTL of its own. */
-const IN_HEADERS = ["private", "no-store", "Set-Cookie", "Vary: *"] as const;
+const IN_HEADERS = ["private", "no-store", "Set-Cookie", "a token in a header", "Vary: *"] as const;
 const IN_BODY = ["a form's token", "a nonce in meta"] as const;
 /** A page that pauses has no length, so its origin sends no range, and no HEAD can confirm it. */
 const NEEDS_LENGTH = ["a token after six seconds"] as const;
@@ -288,7 +288,7 @@ export const WAYS: Readonly<Record<string, Readonly<Record<string, Way>>>> = {
       route: NO_COPIES,
       page: { takes: 20 },
       // A key is hot only after hundreds of requests. So one change stands for each kind of check.
-      only: ["a form's token", "a blank page", "Set-Cookie"],
+      only: ["a form's token", "a blank page", "Set-Cookie", "a token in a header"],
       story: [
         ...[inTurn(3), together(crowd(800, 4), 7), change],
         ...[(site: Site) => void site.beginPurge(), together(crowd(250, 4), 20)],
