@@ -3,6 +3,7 @@
 import type { Route } from "../../config/schema/schema.ts";
 import { hasFormToken } from "../../edge/advice/form-token.ts";
 import type { Probe } from "../../edge/advice/probes.ts";
+import { isFragment } from "../../edge/http/page-marks.ts";
 import { headersOf, htmlOf, type SeenResponse, type SiteRequest, sentAt } from "./response.ts";
 
 /** The advisor's record of one direct request to the origin, which had the headers `sent`. */
@@ -12,6 +13,7 @@ export const probeOf = (url: string, sent: SiteRequest["headers"], response: See
   status: response.status,
   response: headersOf(response),
   hasFormToken: hasFormToken(htmlOf(response), route),
+  isFragment: response.isWhole && isFragment(htmlOf(response), headersOf(response)),
   cause: "new",
   at: sentAt(response),
 });

@@ -7,6 +7,7 @@ import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { CAMPAIGN_PARAMETERS } from "../../config/schema/campaign-parameters.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import { hasPageLifetime } from "../http/freshness.ts";
 import { readContentRange } from "../http/range.ts";
 import { decideStore } from "../http/store.ts";
 import { policyOf } from "../http/stored-response.ts";
@@ -42,8 +43,10 @@ export interface RoutedMiss {
   readonly counted: number;
   /** The cookies that the origin sets in response to a fill, which sends no cookies. */
   readonly fillCookies: readonly string[];
-  /** How many response bodies were searched: `token` had a form's token, and `plain` had none. */
-  readonly pages?: { readonly token?: number; readonly plain?: number } | undefined;
+  /** How many response bodies were searched: `token` had a form's token, `fragment` no doctype, and `plain` neither. */
+  readonly pages?: { readonly token?: number; readonly fragment?: number; readonly plain?: number } | undefined;
+  /** Whether the body is rendered HTML without a doctype, which `pageSeconds` skips. */
+  readonly isFragment?: boolean | undefined;
   /** Why caching the response might do harm. */
   readonly unshared?: Unshared | undefined;
   /** Whether the request missed because its visitor's cookies or other traits are not cleared. */
@@ -66,7 +69,7 @@ const missed = (cause: string): Forecast => ({ kind: "miss", cause });
 export const isOfNewBrowser = ({ miss, route }: Pick<RoutedMiss, "miss" | "route">): boolean =>
   (miss.cause === "vary-miss" || miss.cause === "scout") && variesByAgent(miss, route);
 
-export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: RoutedMiss): Forecast {
+export function forecastOf({ miss, route, fillCookies, isDoubted, needs, isFragment }: RoutedMiss): Forecast {
   // Check that the route and the request's cookies allow a lookup.
   const { url, cause, lastAt: at } = miss;
   const request = requestOf(miss);
@@ -94,6 +97,7 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs }: Route
     policy,
   );
   if (decision.kind === "refuse") return missed(decision.reason);
+  if (isFragment && hasPageLifetime({ ...head, headers }, policy, url)) return missed("fragment");
   if (lacksStrongTag(miss)) return missed("too-large");
   // A fill that has set a cookie is shared only if its body equals a visitor's (edge/sharing/agreement.ts).
   if (miss.isUnsteady && fillCookies.length > 0) return missed("set-cookie");

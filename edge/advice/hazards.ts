@@ -173,8 +173,10 @@ export function writeTest(
  */
 export function formOf(ofPath: readonly RoutedMiss[]): "token" | "plain" | "unread" {
   for (const misses of [ofPath.filter(({ miss }) => isGuest(miss)), ofPath]) {
-    const count = (kind: "token" | "plain"): number => misses.reduce((sum, { pages }) => sum + (pages?.[kind] ?? 0), 0);
-    if (count("token") + count("plain") > 0) return count("token") >= count("plain") ? "token" : "plain";
+    const count = (kind: keyof NonNullable<RoutedMiss["pages"]>): number =>
+      misses.reduce((sum, { pages }) => sum + (pages?.[kind] ?? 0), 0);
+    const [withToken, without] = [count("token"), count("plain") + count("fragment")];
+    if (withToken + without > 0) return withToken >= without ? "token" : "plain";
   }
   return "unread";
 }

@@ -19,6 +19,8 @@ export interface Probe extends Omit<Exchange, "route" | "cause">, Pick<ObservedM
   readonly isUnsteady?: boolean | undefined;
   /** Whether the HTML body has a form's token (form-token.ts). */
   readonly hasFormToken?: boolean | undefined;
+  /** Whether the body is rendered HTML without a doctype. */
+  readonly isFragment?: boolean | undefined;
   /** The probe only finds out which cookies a new visitor gets, and is not counted as a request. */
   readonly isFirstVisit?: boolean | undefined;
   /** The response came through Meridian, so the route's rules may have changed its headers. */
@@ -61,13 +63,13 @@ export function adviseOnProbes(probes: readonly Probe[], { routes, isPurged, tra
 }
 
 function observedIn(probe: Probe, routes: readonly Route[]): ObservedMiss | undefined {
-  const { needs, isUnsteady, hasFormToken, isFirstVisit, isDelivered, ...exchange } = probe;
+  const { needs, isUnsteady, hasFormToken, isFragment, isFirstVisit, isDelivered, ...exchange } = probe;
   const normal = normalizeUrl(exchange.url);
   if (normal.kind === "invalid" || exchange.cause === "hit") return undefined;
   const route = routeOf(routes, normal.url);
   if (route === undefined || (isDelivered && hidesCaching(route))) return undefined;
   const miss = missOf({ ...exchange, url: normal.url, route: routeForUrl(route, normal.url) });
   const requests = isFirstVisit ? 0 : 1;
-  const pages = hasFormToken ? { token: 1 } : undefined;
+  const pages = hasFormToken ? { token: 1 } : isFragment ? { fragment: 1 } : undefined;
   return miss && { miss: isUnsteady ? { ...miss, isUnsteady } : miss, requests, counted: requests, needs, pages };
 }

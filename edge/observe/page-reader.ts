@@ -1,5 +1,6 @@
-// Reads a few uncached pages on their way to the client, so that the advisor knows which have a form's token. Only the
-// verdict leaves the isolate. The client sets the rate and gets the same bytes, and no hit is read.
+// Reads a few uncached pages on their way to the client, so that the advisor knows which have a form's token, and which
+// are fragments. Only the verdict leaves the isolate. The client sets the rate and gets the same bytes, and no hit is
+// read.
 
 import { isAdvised } from "../../config/runtime/explain/causes.ts";
 import { shortHash } from "../../config/runtime/hash.ts";
@@ -7,6 +8,7 @@ import { KiB } from "../../config/runtime/units.ts";
 import { hasFormToken } from "../advice/form-token.ts";
 import { withoutQuery } from "../advice/miss.ts";
 import type { Body, ByteSource } from "../body/source.ts";
+import { isFragment } from "../http/page-marks.ts";
 import { cookiesOf } from "../request/cookies.ts";
 import type { RequestRecord } from "./record.ts";
 
@@ -22,7 +24,7 @@ export const READS_OF_A_PATH = 6;
 export const OPEN_READS = 4;
 export const PAGE_BYTES = 512 * KiB;
 
-export type PageVerdict = "token" | "plain";
+export type PageVerdict = "token" | "fragment" | "plain";
 
 /** The text of a body in this Content-Encoding; undefined if it cannot be decoded. */
 type TextOf = (bytes: Uint8Array, encoding: string | undefined) => string | undefined;
@@ -47,14 +49,14 @@ export class PageReader {
    */
   watch(record: RequestRecord, body: Body, report: (verdict: PageVerdict) => void): Body {
     const { admitted } = record.request;
-    if (body.kind === "none" || admitted.kind === "refused" || !this.#takes(record)) return body;
-    const encoding = record.response.given?.headers.get("content-encoding");
+    const headers = record.response.given?.headers;
+    if (body.kind === "none" || admitted.kind === "refused" || !headers || !this.#takes(record)) return body;
     const inspect = (bytes: Uint8Array): void => {
-      const text = this.#textOf(bytes, encoding);
+      const text = this.#textOf(bytes, headers.get("content-encoding"));
       if (text === undefined) return;
       if (hasFormToken(text, admitted.route)) report("token");
       // A page that was cut off gets no verdict, because the rest may have a token.
-      else if (bytes.length < PAGE_BYTES) report("plain");
+      else if (bytes.length < PAGE_BYTES) report(isFragment(text, headers) ? "fragment" : "plain");
     };
     if (body.kind === "stream")
       return { kind: "stream", length: body.length, open: () => this.#reading(body.open(), body.length, inspect) };

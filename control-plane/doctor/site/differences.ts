@@ -4,12 +4,13 @@
 // reported, because it causes the later ones.
 
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
+import { STRANGER_ADDRESS } from "../../../edge/request/forwarded.ts";
 import { isImage } from "../../../edge/request/image-url.ts";
 import { parseSetCookie } from "../../site/cookie-jar.ts";
 import { languageOf } from "../../site/page-info.ts";
 import { isThrottled, mediaTypeOf, pathAndQuery, redirectTarget, type SeenResponse } from "../../site/response.ts";
 import { departureFrom, patternOf, type TextPattern, wordsOf } from "../../site/stable-text.ts";
-import { type CheckResult, problem, warning } from "../check-result.ts";
+import { type CheckResult, ok, problem, warning } from "../check-result.ts";
 import { headerAdvice, onRoute, privateHeaders, variantAdvice, variationsOf } from "./header-advice.ts";
 import { missCauseOf, withoutDoctor } from "./misses.ts";
 import {
@@ -106,7 +107,7 @@ function settingForPart(observed: ObservedUrl, aspect: Aspect): string {
     return `It depends on a cookie (${cookies.join(", ")}): list that in bypassCookies or key.cookies ${onRoute(observed)}, or let the origin send ${privateHeaders(observed)}`;
   }
   const purge = wasCached(observed) ? "The cached response may be outdated: npx meridian purge URL. " : "";
-  return `${purge}If the origin reads a part of the request that it is not sent, add that to key.query, key.cookies or variantHeaders ${onRoute(observed)}. Also check what it does with X-Forwarded-Host and X-Forwarded-Proto`;
+  return `${purge}If the origin reads a part of the request that it is not sent, add that to key.query, key.cookies or variantHeaders ${onRoute(observed)}. Also check what it does with X-Forwarded-For, X-Forwarded-Host and X-Forwarded-Proto`;
 }
 
 function statusDifference(observed: ObservedUrl): CheckResult | undefined {
@@ -204,6 +205,8 @@ function contentDifference(observed: ObservedUrl): CheckResult | undefined {
     const last = observed.through[visitor]?.at(-1);
     const departure = pattern && last && departureFrom(pattern, words(last));
     if (departure === undefined) continue;
+    if (departure.found.split(" ")[0]?.includes(STRANGER_ADDRESS))
+      return ok("site content", `the page prints its client's address, which is ${STRANGER_ADDRESS} once it is cached`);
     const detail = `content "${departure.expected}" directly, but "${departure.found}" through Meridian`;
     const advice = adviceFor(observed, (response) => words(response).join(" "));
     return (wasCached(observed) ? warning : problem)("site content", detail, advice);

@@ -6,6 +6,7 @@ import type { Route } from "../../../config/schema/schema.ts";
 import { findQuirks, QUIRKS, QUIRKS_MILLIS, type QuirkSample, type Repeat } from "../../site/quirks.ts";
 import { isThrottled, pathAndQuery } from "../../site/response.ts";
 import { type CheckResult, warning } from "../check-result.ts";
+import { BY_ADDRESS, dependsOnAddress } from "./address-check.ts";
 import { isComparable } from "./differences.ts";
 import { onRoute } from "./header-advice.ts";
 import { missCauseOf } from "./misses.ts";
@@ -25,13 +26,21 @@ export async function checkQuirks(
 ): Promise<CheckResult[]> {
   if (urls.some(({ direct, through }) => [...direct, ...through].flat().some(isThrottled))) return [];
   const endAt = ports.now() + QUIRKS_MILLIS;
+  let hasEnded = false;
   const repeat: Repeat<Sample> = async ({ observed: { plan }, sent }, changed) => {
-    if (ports.now() >= endAt) return undefined;
+    if (hasEnded || ports.now() >= endAt) return undefined;
     const headers = { ...sent, ...changed, ...plan.originHeaders };
     const response = await ports.get({ server: plan.origin.url, path: plan.originPath, headers });
-    return "status" in response ? response : undefined;
+    hasEnded = "status" in response && isThrottled(response);
+    return "status" in response && !hasEnded ? response : undefined;
   };
-  const results: CheckResult[] = [];
+  const byAddress: Sample[] = [];
+  // A route that bypasses the cache sends no fills.
+  for (const observed of urls.filter((one) => isComparable(one) && one.plan.route.mode === "cache")) {
+    const sample = sampleOf(observed);
+    if (await dependsOnAddress(observed, (headers) => repeat(sample, headers))) byAddress.push(sample);
+  }
+  const results = warningsOn("site address", BY_ADDRESS, byAddress);
   for (const group of Map.groupBy(urls.filter(isComparable), ({ plan }) => plan.route.origin).values()) {
     const found = await findQuirks(group.map(sampleOf), hostAtOrigin(group[0] as ObservedUrl), repeat);
     const markdown = routes.some(takesMarkdown) ? [] : found.markdown.filter((one) => isSharedAcross("accept", one));
@@ -77,7 +86,7 @@ function isSharedAcross(header: string, { observed: { plan, through } }: Sample)
 
 function warningsOn(
   check: string,
-  { finding, advice }: (typeof QUIRKS)[keyof typeof QUIRKS],
+  { finding, advice }: { readonly finding: string; readonly advice: string },
   samples: readonly Sample[],
   setting?: string,
 ): CheckResult[] {

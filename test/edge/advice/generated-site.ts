@@ -66,7 +66,7 @@ export class GeneratedSite {
     const part = vary === "HX-Request" && headers.has("hx-request") ? "fragment" : "page";
     // One id among many gets another page. Comparisons may miss that, so only pages without a lifetime do it.
     const design = UNCACHED.includes(control) && cookieOf(headers, "gruppe") === "late" ? "new" : "old";
-    return `<p>${path} ${part} ${this.version} ${design} for ${this.#memberOf(headers) ?? "guests"}`;
+    return `<html><p>${path} ${part} ${this.version} ${design} for ${this.#memberOf(headers) ?? "guests"}`;
   }
 
   /** The second cache ignores cookies, as nginx does. Its owner has excluded the pages that had a lifetime before. */

@@ -124,6 +124,16 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
     },
   }),
   tagged: () => ({ headers: { "cache-tags": "node:1 ".repeat(12_000) } }),
+  internal: (headers) => ({ status: "x-real-ip" in headers ? 403 : 200 }),
+  debug: (headers) => ({ body: "x-forwarded-for" in headers ? "Tea" : "Tea <div id=debug-bar>" }),
+  located: ({ forwarded }) => (forwarded?.includes("192.88.99.1") ? redirect("/elsewhere") : {}),
+  banned: ({ "x-real-ip": address }) => ({
+    body: address === "192.88.99.1" ? `<title>Banned</title>${address}` : "<title>Tea</title>",
+  }),
+  whoami: (headers) => ({ body: `<title>You</title> Your address: ${headers["x-real-ip"] ?? "127.0.0.1"}` }),
+  alternating: () => ({ headers: { "cache-control": "no-store" }, body: served++ % 2 === 0 ? "Tea" : "Mate" }),
+  bare: () => ({ headers: { "cache-control": "public" }, body: "<h1>Tea</h1>" }),
+  context: () => ({ headers: { "sw-context-token": randomUUID() } }),
   trap: () => redirect("/logout"),
   portal: () => ({
     body: `<a href=/logout>Bye</a> <a href="http://localhost:1/foreign">Friend</a> <a href=/trap>More</a>
@@ -230,6 +240,8 @@ test.each([
   ["/rails", /^warning site cache: .*No setting helps.*Set-Cookie for _app_session, which counts as a login/],
   ["/nginx", /^warning site compression: .*gzip_proxied any;.*$/],
   ["/limited", /warning site: .*not compared: a rate limit/],
+  ["/bare", /^warning site cache: .*pageSeconds skips.*<!doctype html>.*TTL.*At stake.*$/],
+  ["/context", /^warning site cache: .*add "Sw-Context-Token" to .*actions\.response\.remove.*$/],
 ])("the problem of %s is named", async (page, finding) => {
   expect(await findings(page)).toMatch(finding);
 });
@@ -240,6 +252,21 @@ test.each(["/noisy", "/translated", "/growing", "/huge", "/old/page", "/moved/pa
     expect([await findings(page), await findings(page)]).toEqual(["", ""]);
   },
 );
+
+test.each(["/internal", "/debug", "/located", "/banned"])("%s depends on the address of fills", async (page) => {
+  expect(await findings(page)).toMatch(
+    /^warning site address: .*192\.88\.99\.1.*limits and bans.*usual country.*Never allow it more than a visitor/m,
+  );
+});
+
+test.each(["/alternating", "/contact", "/timed", "/whoami"])("%s does not depend on that address", async (page) => {
+  expect(await findings(page)).not.toContain("site address");
+});
+
+test("a page that prints its client's address is noted, but raises no alarm", async () => {
+  expect(await findings("/whoami")).toBe("");
+  expect((await report("/whoami")).join("\n")).toMatch(/^ok site content: .*prints its client's address/m);
+});
 
 test("a body that changes by itself is named as the cause of misses, and Origin is not", async () => {
   expect(await findings("/timed")).toMatch(/^warning site cache: .*changes by itself.*actions\.cors$/);
