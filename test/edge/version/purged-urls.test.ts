@@ -2,6 +2,7 @@
 
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { epochMillis } from "../../../config/runtime/units.ts";
 import { normalizeUrl, partsOfUrl } from "../../../config/runtime/url/normal-url.ts";
 import { SIGNATURE_PARAMETERS } from "../../../config/runtime/url/signed-url.ts";
 import { type Config, configSchema } from "../../../config/schema/schema.ts";
@@ -222,4 +223,17 @@ describe.each([
       expect(workFor(250, `https://h1.test${target}`)).toBeLessThanOrEqual(2 * few);
     },
   );
+});
+
+test("a URL's settle time holds for its spelling under a later version, and covers no other URL", () => {
+  const isolate = new Isolate(configOf([{}]));
+  const now = epochMillis(1_000_000);
+  const hard = { [HUB]: 1 };
+  const scope = { kind: "url", url: "https://a.test/index.php?title=Tea&skin=dark" } as const;
+  const settles = { [HUB]: [{ counter: 1, at: now, seconds: 60 }] };
+  isolate.purges.merge({ v: 1, vector: hard, records: [{ scope, hard, soft: {}, settles }] }, now);
+  isolate.apply(configOf([{ key: { query: { except: ["skin"] } } }]));
+  const isSettling = (title: string) =>
+    isolate.purges.settles(purgeTarget(`https://a.test/index.php?title=${title}`, []), now, {}) !== undefined;
+  expect({ tea: isSettling("Tea"), coffee: isSettling("Coffee") }).toEqual({ tea: true, coffee: false });
 });
