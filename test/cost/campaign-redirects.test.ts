@@ -1,5 +1,5 @@
-// With `sameForAll`, a visitor takes the response to a fill, which omits the query parameters outside the key. These
-// tests show where an uncached redirect then leads, and what it costs the origin. They run on virtual time.
+// A fill omits the query parameters outside the key, so a page's visitor who has some is a scout, even with `sameForAll`.
+// These tests show where an uncached redirect then leads, and what it costs the origin. They run on virtual time.
 
 import { describe, expect, test } from "vitest";
 import { navigationHeaders, subresourceHeaders, withCookie } from "../fixtures/browser-headers.ts";

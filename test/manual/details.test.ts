@@ -40,8 +40,8 @@ const SOURCES: Readonly<Record<string, (tracer: Tracer) => void>> = {
 
 /** Members of the types above that a condition keeps out of `detail`. */
 const EXCLUDED = ["memory", "whole", "failed"];
-/** Outcomes of a segment or a widened range. Meridian handles these itself, and sends the visitor another response. */
-const INTERNAL = ["absent", "replaced", "widened-range"];
+/** Outcomes of a segment, a widened range or a replaced version. Meridian handles these itself, and sends the visitor another response. */
+const INTERNAL = ["absent", "other-version", "replaced", "widened-range"];
 
 const tracer = new Tracer(files).details();
 for (const follow of Object.values(SOURCES)) follow(tracer);

@@ -75,6 +75,7 @@ type OfCost =
   | "two-fetches-at-once"
   | "too-many-fetches"
   | "sent-twice"
+  | "two-origins"
   | "distrust-for-ever"
   | "too-many-purges"
   | "too-many-bytes"

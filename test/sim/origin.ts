@@ -12,6 +12,8 @@ import type { Scheduler } from "./scheduler.ts";
 import { type HttpRequest, hasCookie, MEMBER, unkeyedInputOf } from "./visitors.ts";
 
 export const SITE = "site.test";
+/** The host to which a version moves the origin. */
+export const MOVED_HOST = "moved.test";
 /** The name of the server that takes writes. Most plans have no other. */
 export const PRIMARY = "shop";
 
@@ -73,6 +75,8 @@ export interface Fetch {
   readonly input: string;
   readonly sentAs: "fill" | "whole" | "direct";
   readonly server: string;
+  /** Whether it went to the address that a version has moved the origin to. */
+  readonly isMoved: boolean;
   /** When it left the tier that contacts the origin. */
   readonly startedAt: number;
   /** The version that it read, and when. */
@@ -270,6 +274,7 @@ export class Origin {
       input: this.inputOf(request),
       sentAs,
       server,
+      isMoved: request.headers.get("host") === MOVED_HOST,
       startedAt: this.#scheduler.now,
       version: 0,
       recipients: sentAs === "fill" ? "all" : "one",

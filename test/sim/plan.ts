@@ -64,6 +64,8 @@ export type Step = { readonly at: number } & (
       /** `edgeLeaseSeconds` of the others. */
       readonly edgeLease?: number;
       readonly closed?: ClosedPaths;
+      /** The origin gets another address. */
+      readonly movesOrigin?: boolean;
       readonly trial?: RegionId;
       /** The canary fails after this time. */
       readonly for?: number;

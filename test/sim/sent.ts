@@ -8,6 +8,7 @@ import { forwardedHeaders } from "../../edge/request/forwarded.ts";
 import type { TierResponse, UpstreamFailure, UpstreamRequest, UpstreamResponse } from "../../edge/tier/tier.ts";
 import type { BehindResponse } from "../../edge/tier/wire.ts";
 import type { Life } from "./links.ts";
+import { MOVED_HOST } from "./origin.ts";
 import type { HttpRequest } from "./visitors.ts";
 
 /** A response that its sender has not finished. */
@@ -24,7 +25,7 @@ export function asSent(request: UpstreamRequest, route: Route): HttpRequest {
     route,
     client: context.client,
     requestId: context.requestId,
-    originHost: "origin.test",
+    originHost: route.address?.includes(MOVED_HOST) ? MOVED_HOST : "origin.test",
     loop: "meridian",
     selecting,
     extent: isOwn || context.passes ? "everything" : undefined,

@@ -49,8 +49,9 @@ export function versionChanges(chance: Chance): Partial<Plan> {
 
 /**
  * The family `first-after-version`. No fault occurs, and edges keep no copies. Their first requests after a new version
- * learn of it from a shard, some with a response that the origin has made for their client alone. If no request reaches
- * a shard, the edge must request the version when it has held its own for long enough.
+ * learn of it from a shard. If the version moves the origin, none of them may reach both addresses. An earlier request
+ * may be in flight meanwhile, for a response that the origin makes for its client alone. If no request reaches a shard,
+ * the edge must request the version when it has held its own for long enough.
  */
 export function firstAfterVersion(chance: Chance): Partial<Plan> {
   const bypassesAll = chance.is(0.3);
@@ -60,6 +61,7 @@ export function firstAfterVersion(chance: Chance): Partial<Plan> {
     object: chance.between(0, OBJECTS - 1),
   }));
   const bypassed = [0, 1, 2].filter(() => chance.is(0.3));
+  const inFlight = chance.is(0.5) ? [{ ...requestAt(BEGINS - chance.between(1, 30), FAR), object: 1 }] : [];
   return {
     isCalm: true,
     answersAll: true,
@@ -69,7 +71,8 @@ export function firstAfterVersion(chance: Chance): Partial<Plan> {
     objects: ["tagged", "private", "private"],
     steps: inOrder([
       ...[NEAR, FAR].map((region) => requestAt(BEGINS - 500, region)),
-      { at: BEGINS, kind: "version", via: NEAR, bypassed },
+      ...inFlight,
+      { at: BEGINS, kind: "version", via: NEAR, bypassed, movesOrigin: chance.is(0.5) },
       ...visits,
     ]),
   };

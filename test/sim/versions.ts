@@ -1,5 +1,5 @@
-// Versions of the configuration in the simulation. A version lets some objects bypass the cache, or closes them. Hubs
-// log and spread it by the production code, which shards and edges run too.
+// Versions of the configuration in the simulation. A version lets some objects bypass the cache, closes them, or moves
+// the origin. Hubs log and spread it by the production code, which shards and edges run too.
 
 import { COMPILED, type VersionContent, type VersionId } from "../../config/runtime/version.ts";
 import type { Config, ConfigInput } from "../../config/schema/schema.ts";
@@ -12,7 +12,7 @@ import {
 } from "../../config/version/settings.ts";
 import type { HubCore } from "../../control-plane/hub/hub.ts";
 import type { WholeVersion } from "../../edge/version/known-versions.ts";
-import { pathOf } from "./origin.ts";
+import { MOVED_HOST, pathOf } from "./origin.ts";
 import type { ClosedPaths } from "./plan.ts";
 
 /** Reads a version. Throws if it is invalid, because only this file writes any. */
@@ -58,11 +58,13 @@ export async function applyVersion(
   {
     bypassed,
     closed,
+    movesOrigin,
     edgeLease: edgeLeaseSeconds = 1,
     trial: canary,
   }: {
     readonly bypassed: readonly number[];
     readonly closed?: ClosedPaths;
+    readonly movesOrigin?: boolean;
     readonly edgeLease?: number;
     readonly trial?: Parameters<HubCore["rollout"]["apply"]>[0]["trial"];
   },
@@ -75,7 +77,7 @@ export async function applyVersion(
     .filter(({ name }) => name === "pages")
     .map(({ address: _address, ...route }) => ({ ...route, edgeLeaseSeconds }));
   const settings = settingsText({
-    origins,
+    origins: movesOrigin ? { ...origins, shop: { ...origins.shop, url: `http://${MOVED_HOST}` } } : origins,
     routes: [...specialRoutes(bypassed, closed), ...pages],
   } as ConfigInput);
   const next = withSettings(compiled, settings);
