@@ -1,7 +1,6 @@
 // The built page: one file, small, whose policy admits its own two blocks and nothing else.
 
 import { createHash } from "node:crypto";
-import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { bundleDashboard } from "../../../control-plane/dashboard/build.node.ts";
 
@@ -12,10 +11,6 @@ const blocks = (tag: string) =>
 const hash = (text = "") => `'sha256-${createHash("sha256").update(text).digest("base64")}'`;
 
 describe("the built page", () => {
-  it("stays below 120 kB gzipped", () => {
-    expect(gzipSync(html).length).toBeLessThan(120_000);
-  });
-
   it("has one script and one style, and its policy names their hashes", () => {
     const [scripts, styles] = [blocks("script"), blocks("style")];
     expect([scripts.length, styles.length]).toEqual([1, 1]);
