@@ -1,20 +1,17 @@
-// The pages that users read stay short enough to read. The internals are for maintainers, and do not count.
-// Nor does the page of rare cases, which users only look things up in.
-// To make room, cut a repetition or move a rare limit there. Never compress a sentence to fit.
+// An alarm for a manual that grows too long to read. It counts every handwritten page, and no generated one.
+// To make room, cut a repetition or what no user can act on. Never compress a sentence to fit.
 
 import { expect, test } from "vitest";
 import { readTree } from "../tidy/source-tree.ts";
 
-const MAX_WORDS = 73_000;
-const RARE_CASES = "docs/reference/rare-cases.md";
+const MAX_WORDS = 85_000;
+const GENERATED = /^docs\/reference\/(?:commands|errors|limits|settings)\.md$/;
 
-test("the README, the guide and the reference have at most 73,000 words together", () => {
-  const pages = readTree(".md").filter(
-    ({ path }) => /^(?:README\.md$|docs\/(?:guide|reference)\/)/.test(path) && path !== RARE_CASES,
-  );
+test("the handwritten pages have at most 85,000 words together", () => {
+  const pages = readTree(".md").filter(({ path }) => !GENERATED.test(path));
   const words = pages.flatMap(({ text }) => text.trim().split(/\s+/));
   expect(pages.map(({ path }) => path)).toEqual(
-    expect.arrayContaining(["README.md", "docs/guide/README.md", "docs/reference/settings.md"]),
+    expect.arrayContaining(["README.md", "docs/reference/rare-cases.md", "edge/sharing/README.md"]),
   );
   expect(words.length).toBeLessThanOrEqual(MAX_WORDS);
 });
