@@ -17,10 +17,10 @@ import type { HeldLease, LeaseHolders } from "./receipts/lease-holders.ts";
 import { retentionOf } from "./region-ring.ts";
 
 /**
- * The maximum number of URLs that can be unshielded at once. Each is usually listed for less than a second. While the
- * list is full, a POST waits for the shields.
+ * The maximum number of URLs that can be unshielded at once. A form lists nine, usually for less than a second. While
+ * the list is full, a POST waits for the shields.
  */
-export const MAX_UNSHIELDED = 256;
+export const MAX_UNSHIELDED = 768;
 /** How long after its fetch began a shield may still store a response. */
 const LONGEST_FETCH_MILLIS = 3_600_000;
 

@@ -13,8 +13,8 @@ import { SHARD_LIMITS } from "../limits.ts";
 import type { Entry } from "../store/entry.ts";
 import type { Change } from "../tier/wire.ts";
 
-/** The limit on the number of URLs that are remembered as just changed, and therefore not copied. */
-const CHANGED_URLS = 1_024;
+/** The limit on the number of URLs that are remembered as just changed, and therefore not copied. A form has nine. */
+const CHANGED_URLS = 3_072;
 
 /**
  * How many URLs and cache groups are recalled one by one while it is unknown which have copies. After that, all copies

@@ -7,10 +7,9 @@
 // normalized by `purgeSpelling`.
 
 import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
+import { dataOfPage, inAnyBuild, pageOfForm } from "../../control-plane/purge/page-data.ts";
 import type { HeadersList } from "../http/headers-list.ts";
 
-/** The ending of a path from which a router loads a page's data, such as `.data` or `__data.json`. */
-const DATA_ENDING = /(?:(?<=\/)_(?:root)?)?\.data$|(?<=\/|\.html)__data\.json$/;
 /**
  * A query parameter that selects a part of a page's data. Its values are unpredictable, so a purge cannot enumerate
  * them.
@@ -20,44 +19,60 @@ const SELECTS_DATA = /^(?:_routes|_data|_rsc|x-sveltekit-[a-z-]+)(?:=|$)/;
 const SELECTS_FORM = /^(?:index=?$|_action=|\/[^=/]+=?$)/;
 
 /**
- * Removes parameters such as `_routes` and `_rsc`, by which frameworks request part of a page's data. One purge or
- * change of the result then invalidates all parts.
+ * Removes parameters such as `_routes` and `_rsc`, by which frameworks request part of a page's data, and the id of
+ * a build of Next.js. One purge or change of the result then invalidates all parts.
  */
-export const wholeDataUrl = (url: string): string => withoutParameters(SELECTS_DATA, url);
+export const wholeDataUrl = (url: string): string => withoutParameters(SELECTS_DATA, inAnyBuild(url));
+
+/** A request that may be a form. `referrer` is the URL in its `Referer`. */
+interface Form {
+  readonly url: string;
+  readonly referrer: string | undefined;
+  readonly headers: HeadersList;
+}
 
 /**
  * The URLs that a submitted form invalidates: its page, and URLs such as `/news.data` that serve the page's data.
- * Usually three, at most 21, and none if the request does not look like a form. `referrer` is the URL in its `Referer`.
+ * Usually nine, and none if the request does not look like a form. Data in another folder counts only if the page
+ * `isOrdinary`: that data may have another route, which would slow down the form or learn a resident page's path.
  */
-export function twinsOfForm(url: string, referrer: string | undefined, request: HeadersList): string[] {
-  const { origin } = new URL(url);
-  const own = withoutParameters(SELECTS_FORM, wholeDataUrl(url));
-  const { path } = partsOfUrl(own);
-  const page = path.replace(DATA_ENDING, "");
-  // The referring page may be on an alias, so its host is ignored.
-  const from = referrer === undefined ? undefined : { path: partsOfUrl(referrer).path, query: queryOf(referrer) };
-  const sender = from !== undefined && stemOf(from.path) === stemOf(page) ? from : undefined;
-  const isNavigation = request.has("sec-fetch-mode")
-    ? request.get("sec-fetch-mode") === "navigate"
-    : request.get("accept")?.startsWith("text/html,") === true;
-  const isTwin = own !== url || page !== path || request.has("x-sveltekit-action");
-  if (!isTwin && !isNavigation && sender?.query !== queryOf(url)) return [];
+export function twinsOfForm(form: Form, isOrdinary: (page: string) => boolean): string[] {
+  const { origin } = new URL(form.url);
+  const target = withoutParameters(SELECTS_FORM, wholeDataUrl(form.url));
+  const { path } = partsOfUrl(target);
+  const pageOfData = pageOfForm(path);
+  const stem = pageOfData ?? stemOf(path);
+  const referrerQuery = queryOfReferrer(form, stem);
+  const isNavigation = navigates(form.headers);
+  const isSentToTwin = target !== form.url || pageOfData !== undefined || form.headers.has("x-sveltekit-action");
+  if (!isSentToTwin && !isNavigation && referrerQuery !== queryOf(form.url)) return [];
+
   // A data URL does not always show whether its page's path ends in a slash, so both are included.
-  const paths = page === path ? [page] : [stemOf(page) || "/", `${stemOf(page)}/`];
+  const pages = pageOfData === undefined ? [path] : [stem || "/", `${stem}/`];
+  const dataOf = (page: string): string[] =>
+    dataOfPage(page).filter((data) => isBeside(stem, data) || isOrdinary(origin + page));
+  const paths = new Set([path, ...pages.flatMap((page) => [page, ...dataOf(page)])]);
+
   // A form's `action` replaces its page's query, so each query that the page may have had is included.
-  const queries = [queryOf(own)];
-  if (isNavigation) queries.push("");
-  if (sender !== undefined) queries.push(withoutParameters(SELECTS_FORM, sender.query));
-  const all = new Set([path, ...paths.flatMap((each) => [each, ...dataPathsOf(each)])]);
-  return [...new Set(queries)].flatMap((query) => [...all].map((each) => origin + each + query));
+  const queries = new Set([queryOf(target)]);
+  if (isNavigation) queries.add("");
+  if (referrerQuery !== undefined) queries.add(withoutParameters(SELECTS_FORM, referrerQuery));
+  return [...queries].flatMap((query) => [...paths].map((each) => origin + each + query));
 }
 
-function dataPathsOf(page: string): string[] {
-  const stem = stemOf(page);
-  if (stem === page) return [`${page}.data`, `${page}${page.endsWith(".html") ? "" : "/"}__data.json`];
-  return [stem === "" ? "/_root.data" : `${stem}.data`, `${page}_.data`, `${page}__data.json`];
-}
+/** The query of the referring page, if that is the page at `stem`. Its host is ignored, because it may be an alias. */
+const queryOfReferrer = ({ referrer }: Form, stem: string): string | undefined =>
+  referrer !== undefined && stemOf(partsOfUrl(referrer).path) === stem ? queryOf(referrer) : undefined;
 
+/** Whether a page's data is in the page's own folder, or in the page itself as a folder. */
+const isBeside = (stem: string, data: string): boolean => data.startsWith(stem) && !data.includes("/", stem.length + 1);
+
+const navigates = (headers: HeadersList): boolean =>
+  headers.has("sec-fetch-mode")
+    ? headers.get("sec-fetch-mode") === "navigate"
+    : headers.get("accept")?.startsWith("text/html,") === true;
+
+/** A path without its last slash. */
 const stemOf = (path: string): string => path.replace(/\/$/, "");
 
 const queryOf = (url: string): string => (url.includes("?") ? url.slice(url.indexOf("?")) : "");

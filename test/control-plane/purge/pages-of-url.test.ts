@@ -4,6 +4,7 @@ import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
 import { matchingPurges } from "../../../control-plane/purge/matching-purges.ts";
+import { dataOfPage, inAnyBuild, pageOfData } from "../../../control-plane/purge/page-data.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { keysOfTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { mayBePurged, RecentPurgesWriter, scopeHashesOf } from "../../../control-plane/purge/recent-purges.ts";
@@ -37,6 +38,14 @@ describe.each([
   ["/", "/page-data/index/page-data.json"],
   ["/tea", "/_next/data/b7/tea.json"],
   ["/shop", "/shop/_next/data/b7/index.json"],
+  ["/tea", "/tea.rsc"],
+  ["/tea", "/tea.txt"],
+  ["/tea/", "/tea/index.txt"],
+  ["/", "/index.txt"],
+  ["/tea", "/tea/__next._tree.txt"],
+  ["/tea", "/tea/__next.tea.__PAGE__.txt"],
+  ["/tea", "/tea/q-data.json"],
+  ["/tea", "/tea/index.pageContext.json"],
   ["/list?page=2", "/list.data?page=2"],
   ["/list?page=2", "/list.data?page=2&utm_source=a"],
   ["/tea.data", "/tea.data?utm_source=a"],
@@ -72,6 +81,8 @@ test.each([
   ["/tea", "/teapot.data"],
   ["/tea", "/tea/green/_payload.json"],
   ["/tea", "/tea.json"],
+  ["/tea", "/tea/notes.txt"],
+  ["/", "/robots.txt"],
   ["/tea", "/tea__data.json"],
   ["/", "/_next/data/b7/tea.json"],
   ["/tea", "/tea?xgclid=1"],
@@ -94,3 +105,19 @@ test("a page's prefix does not replace its data's URL, which a node of 0.26 woul
   const scopes = [prefix("/blog/"), url("/_next/data/b7/blog/a.json")];
   expect(widened(scopes)).toEqual(scopes);
 });
+
+test.each(["/", "/tea", "/tea/", "/tea/green.html"])(
+  "each URL of data that a form to %s clears is that page's",
+  (page) => {
+    const pages = new Set(dataOfPage(page).map(pageOfData));
+    expect([...pages]).toEqual([page.replace(/\/$/, "")]);
+  },
+);
+
+test.each(["/_next/data/b7", "/_next/data/b7/", "/_next/data/b7/blog/"])(
+  "a purge of the prefix %s matches its data",
+  (path) => {
+    const stored = purgeTarget(inAnyBuild(`${H}/_next/data/b7/blog/a.json`), []);
+    expect(purged([prefix(path)]).verdict(stored, {})).toBe("hard");
+  },
+);
