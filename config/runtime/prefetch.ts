@@ -2,6 +2,7 @@
 // decides which URLs are allowed (a configured route, within its residency) and follows the path of clients' requests.
 // The types are here because the control plane does not depend on the edge.
 
+import type { MemoryOnly } from "./explain/explanation.ts";
 import type { RegionId } from "./geo/regions.ts";
 import type { Bytes, Millis } from "./units.ts";
 
@@ -47,6 +48,9 @@ export interface RefillOrder {
   readonly withinMillis: Millis;
 }
 
+/** Why a build's script or style sheet is not on disk. `no-disk`: the disk cache is off. `refused`: the write failed. */
+export type NotOnDisk = MemoryOnly | "no-disk" | "refused";
+
 export type Prefetched =
   /**
    * The prefetch got a response. Its body is in `content`, or else has been read completely. `stored` is absent if
@@ -60,6 +64,10 @@ export type Prefetched =
       readonly stored?: boolean;
       /** Why the response was not stored, as in the `detail` of Cache-Status. */
       readonly cause?: string;
+      /** Why a build's script or style sheet would not outlast the next build. `deleted`: the origin lacks it. */
+      readonly risk?: NotOnDisk | "deleted" | undefined;
+      /** Whether the response is HTML. */
+      readonly isPage?: boolean;
       /** The only Accept-Language that was prefetched, if the URL varies by that header. */
       readonly onlyLanguage?: string;
       /** Set if each User-Agent has its own variant, so that no browser gets the prefetched response. */

@@ -24,7 +24,8 @@ export const refillErrors = ({ failures }: Pick<PrefetchResult, "failures">): st
 
 /** Says why a refill without failures has fetched nothing. */
 export const NOTHING_TO_REFILL =
-  "Nothing was refilled: no matching URL is among the shared pages that visitors have requested.";
+  "Nothing was refilled: no matching URL is among the shared pages that visitors have requested. " +
+  "Pages with Vary: User-Agent are left out, because each browser has its own variant: remove that header, or set key.device.";
 
 /** The maximum number of skipped URLs that are listed after a refill. */
 const NAMED_SKIPS = 5;

@@ -17,6 +17,7 @@ import type { HeadersList } from "../http/headers-list.ts";
 import { parseHttpDate } from "../http/http-date.ts";
 import { isNoncePolicy } from "../http/nonce.ts";
 import { readContentRange } from "../http/range.ts";
+import type { StoreResponse } from "../http/store.ts";
 import { bornAt } from "../http/stored-response.ts";
 import { routeNamed } from "../route/match-route.ts";
 import { ORIGIN_FAILURES } from "../tier/failures.ts";
@@ -34,6 +35,15 @@ export function bornAtOfResponse(
   // mutant: age-lost-between-tiers, with byHeaders
   return response.meta?.bornAt === undefined ? byHeaders : epochMillis(Math.min(response.meta.bornAt, byHeaders));
 }
+
+/** What limits the retention of a response from the origin or a shield (`decideStore`). */
+export const arrivalOf = ({
+  responseAt,
+  meta,
+}: Pick<UpstreamResponse, "meta" | "responseAt">): Pick<StoreResponse, "receivedAt" | "upstreamFreshFor"> => ({
+  receivedAt: responseAt,
+  upstreamFreshFor: meta?.freshFor,
+});
 
 /** Wraps `upstream` so that an origin's responses are normalized. */
 export const normalizeResponses =

@@ -164,6 +164,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...scenarios("browser-ttl direct overload own-host one-cdn"),
     ...platform("loop outage scenarios"),
     "cost/fallback",
+    "cost/applied-first-requests",
     "cost/applied-password",
     "sites/socket-io",
   ],
@@ -181,7 +182,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "edge/shard/encoding/": ["scenario/compression", "cost/ways", ...platform("coders compression origin-encodings")],
   "edge/shard/segments/": ["scenario/large-objects", "platform/downloads"],
-  "edge/shard/disk-cache/": [...scenarios("restart upgrade evictions"), "cost/earlier-rows"],
+  "edge/shard/disk-cache/": [...scenarios("restart upgrade evictions"), "cost/builds", "cost/earlier-rows"],
   "edge/sharing/": [
     ...scenarios("differential one-cdn sharing"),
     "sites/prerender",

@@ -5,8 +5,7 @@
 import { LIMITS } from "../../../config/limits.ts";
 import type { PrefetchResult } from "../../api/prefetch/lines.ts";
 import { listedUrls, partsOf } from "../../api/prefetch/prefetch-run.ts";
-import { buildWarnings, INCOMPLETE_BUILD, isBuildCached } from "../../client/build-files.ts";
-import { refillErrors } from "../../client/refill-result.ts";
+import { buildErrors, buildWarnings, INCOMPLETE_BUILD, isBuildCached } from "../../client/build-files.ts";
 import type { Listed } from "../../lists/read-list.ts";
 import { sendPrefetch } from "../../operations/send-prefetch.node.ts";
 import { type PurgeCall, sendDryRun } from "../../operations/send-purge.node.ts";
@@ -41,7 +40,7 @@ export async function prefetchBuild(
     return { result, isComplete: true };
   }
   terminal.err(INCOMPLETE_BUILD);
-  const errors = refillErrors(result);
+  const errors = buildErrors(result);
   for (const error of errors.slice(0, LIMITS.problemErrors)) terminal.err(error);
   const more = errors.length - LIMITS.problemErrors;
   if (more > 0) terminal.err(`... and ${more} more; --json lists all.`);

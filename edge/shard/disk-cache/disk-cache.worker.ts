@@ -51,12 +51,13 @@ export class DiskCacheShell {
 
   constructor(ctx: DurableObjectState, megabytes: number, ports: ShellPorts) {
     const onOffer = (): void => this.#schedule();
+    const flush = (): void => this.#flush();
     const rows = diskCacheRows(ctx.storage, () => {
       this.#isMeasured = false;
     });
     this.#usage = ports.usage;
     this.#capacity = bytes(megabytes * MiB);
-    this.diskCache = new DiskCache(rows, this.#capacity, { ...ports, onOffer });
+    this.diskCache = new DiskCache(rows, this.#capacity, { ...ports, onOffer, flush });
     this.#ctx = ctx;
     this.#now = ports.now;
     this.#after = ports.after;
@@ -70,9 +71,17 @@ export class DiskCacheShell {
   }
 
   #schedule(): void {
-    if (this.#now() < (this.#resumesAt ?? 0)) this.diskCache.dropBatch();
-    else if (this.diskCache.batch === "full") this.#ctx.waitUntil(this.#write());
+    if (this.#isPaused || this.diskCache.batch === "full") this.#flush();
     else if (!this.#isWaiting) this.#ctx.waitUntil(this.#writeInPause());
+  }
+
+  #flush(): void {
+    if (this.#isPaused) this.diskCache.dropBatch();
+    else this.#ctx.waitUntil(this.#write());
+  }
+
+  get #isPaused(): boolean {
+    return this.#now() < (this.#resumesAt ?? 0);
   }
 
   async #writeInPause(): Promise<void> {

@@ -12,6 +12,7 @@
 
 import type { Bytes, EpochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeSet, Verdict } from "../../../control-plane/purge/purge-set.ts";
+import { ttlOf } from "../../http/stored-response.ts";
 import type { Entry } from "../../store/entry.ts";
 import { countVictim, type EvictionCounts, noEvictions } from "../../store/eviction-counts.ts";
 import type { EvictionPolicy } from "./eviction-policy.ts";
@@ -79,7 +80,7 @@ export class Eviction {
       return fits(size) || (hasDeletedMany && before.size - size >= 2 * needed);
     };
     if (!fits(before.size) && needed <= this.#capacity) {
-      this.#deletePurged(isDone, context.purges);
+      this.#deleteDead(isDone, context);
       this.#evictFor(row, isDone, context);
     }
     const hasRoom = fits(this.#rows.size);
@@ -89,17 +90,17 @@ export class Eviction {
   }
 
   /**
-   * Deletes hard-purged rows. Parsing rows is slow, so the scan pauses after `SEARCHED_ROWS` rows without a match,
+   * Deletes hard-purged rows, and the expired files of old builds. Parsing rows is slow, so the scan pauses after `SEARCHED_ROWS` rows without a match,
    * until the next write.
    */
-  #deletePurged(isDone: () => boolean, purges: PurgeSet | undefined): void {
+  #deleteDead(isDone: () => boolean, { now, purges }: WriteContext): void {
     if (purges === undefined || purges.isEmpty) return;
     while (!isDone() && this.#searchedVersion !== purges.version) {
       const sample = this.#nextHeads(purges.version);
-      const purged = sample.filter(({ head }) => inspect(head, purges)?.verdict === "hard");
-      for (const { id } of purged) this.#delete(id);
-      this.counts.purged += purged.length;
-      if (purged.length === 0 && sample.length === SEARCHED_ROWS) return;
+      const dead = sample.filter(({ head }) => isDead(inspect(head, purges), now));
+      for (const { id } of dead) this.#delete(id);
+      this.counts.purged += dead.length;
+      if (dead.length === 0 && sample.length === SEARCHED_ROWS) return;
     }
   }
 
@@ -153,6 +154,14 @@ export class Eviction {
     this.#next = (rows.at(-1)?.id ?? 0) + 1;
     return rows;
   }
+}
+
+/** Whether a row is hard-purged, or has an immutable file that may not be served any more, even in an outage. */
+function isDead(row: ReturnType<typeof inspect>, now: EpochMillis): boolean {
+  if (row === undefined) return false;
+  const { target, response } = row.entry;
+  const isExpired = ttlOf(response.freshness, now) + response.freshness.staleIfErrorFor < 0;
+  return row.verdict === "hard" || (target.isImmutable === true && isExpired);
 }
 
 /** A row's entry without its body, and whether a purge has invalidated it. Undefined if the row cannot be read. */

@@ -11,7 +11,7 @@ import { ageAt } from "../../http/stored-response.ts";
 import { headSays, mergeNotModified } from "../../http/validate.ts";
 import { variantKey, varyOf } from "../../http/vary.ts";
 import { type Entry, purgeTargetOf } from "../../store/entry.ts";
-import { bornAtOfResponse } from "../../upstream/origin-response.ts";
+import { arrivalOf, bornAtOfResponse } from "../../upstream/origin-response.ts";
 import { isSettling } from "../purges/settling.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
 import type { UnstoredResult } from "./flight.ts";
@@ -46,7 +46,7 @@ export function applyHead(
       if (!coversAll(purgeState.vector, seen)) return;
       if (isSettling(purgeState, entry.target, headResponse.headers, headResponse)) return;
       const headers = mergeNotModified(response, headResponse);
-      const renewed = { status: response.status, headers, bornAt, receivedAt: headResponse.responseAt };
+      const renewed = { status: response.status, headers, bornAt, ...arrivalOf(headResponse) };
       const decision = decideStore(
         { method: "GET", url: shardRequest.url, headers: shardRequest.request.headers, personal: false },
         renewed,

@@ -2,12 +2,18 @@
 // and its tags from its manifest. A segment has no freshness of its own: the manifest alone decides that.
 
 import { between, millis, seconds, toMillis } from "../../../config/runtime/units.ts";
+import { namesScriptOrStyle } from "../../../config/runtime/url/script-names.ts";
+import { isDueForRenewal } from "../../http/build-file.ts";
 import { policyOf } from "../../http/stored-response.ts";
 import type { Entry } from "../../store/entry.ts";
 import { bodyOf } from "../../store/entry.ts";
 import { rowKeyOfSegment, type SegmentLookup } from "../store/shard-store.ts";
 import { type SegmentResult, type Stamp, segmentEntry } from "./segment-response.ts";
 import type { SegmentPorts, WantedSegment } from "./wanted-segment.ts";
+
+/** Whether a prefetch wants a segment of a build file. A segment has no headers, so its URL shows the type. */
+const isForBuild = ({ request, target, url }: WantedSegment): boolean =>
+  request.context.isPrefetch === true && target.isImmutable === true && namesScriptOrStyle(url);
 
 export class SegmentStore {
   readonly #ports: SegmentPorts;
@@ -17,7 +23,11 @@ export class SegmentStore {
   }
 
   hit(wanted: WantedSegment): SegmentResult | undefined {
-    const entry = this.#ports.store.lookUpSegment(this.#lookupOf(wanted));
+    const { store } = this.#ports;
+    const lookup = this.#lookupOf(wanted);
+    const entry = store.lookUpSegment(lookup);
+    // An earlier write of this segment may have failed.
+    if (entry !== undefined && isForBuild(wanted)) store.persist({ ...lookup, request: wanted.request });
     const outcome = { kind: "hit", ttl: millis(Number.POSITIVE_INFINITY) } as const;
     return entry && { kind: "segment", entry, body: bodyOf(entry), outcome };
   }
@@ -40,9 +50,13 @@ export class SegmentStore {
     );
   }
 
-  #lookupOf({ id: key, url, target, request, route }: WantedSegment): SegmentLookup {
+  #lookupOf(wanted: WantedSegment): SegmentLookup {
+    const { id: key, url, target, request, route } = wanted;
     const policy = policyOf(route, this.#ports.config.maxRetentionSeconds);
-    return { key, url, target, headers: request.headers, policy, isTooOld: (entry) => this.#isTooOld(entry) };
+    // Segments expire by themselves, so a renewed manifest alone would not keep a large bundle.
+    const isTooOld = (entry: Entry): boolean =>
+      isForBuild(wanted) ? isDueForRenewal(entry.response, policy, this.#ports.now()) : this.#isTooOld(entry);
+    return { key, url, target, headers: request.headers, policy, isTooOld };
   }
 
   #isTooOld({ response }: Entry): boolean {

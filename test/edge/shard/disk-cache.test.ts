@@ -456,3 +456,33 @@ test("a change that the disk does not take is reported, because the older respon
     "SQLITE_FULL",
   );
 });
+
+describe("a build's script", () => {
+  const SCRIPT = { "content-type": "text/javascript", "cache-control": "max-age=31536000, immutable" };
+
+  async function prefetched(world: ShardWorld, path: string, body = "// app"): Promise<TierResponse> {
+    const response = world.send(path, {}, PREFETCH);
+    (await world.only()).respond(200, SCRIPT, body);
+    return response;
+  }
+
+  test("that the disk refuses is reported, and written by the next prefetch", async () => {
+    const world = new ShardWorld();
+    world.rows.isBroken = true;
+    expect((await prefetched(world, "/app.js")).meta.notOnDisk).toBe("refused");
+    world.rows.isBroken = false;
+    expect((await world.send("/app.js", {}, PREFETCH)).meta.notOnDisk).toBeUndefined();
+    expect(await stored(restarted(world), "/app.js")).toBe("// app");
+  });
+
+  test("that has expired leaves a full disk before a larger one that tabs may need", async () => {
+    const before = new ShardWorld({ ...CONFIG, shelfMiB: 1 });
+    for (let index = 0; index < 10; index++) await prefetched(before, `/old-${index}.js`, "x".repeat(40 * KiB));
+    await before.pass(9 * 86_400_000);
+    await prefetched(before, "/previous.js", "x".repeat(400 * KiB));
+    const world = restarted(before, { ...CONFIG, shelfMiB: 1 });
+    world.purge({ kind: "url", url: "https://other.test/" });
+    expect((await prefetched(world, "/latest.js", "x".repeat(400 * KiB))).meta.notOnDisk).toBeUndefined();
+    expect(await stored(restarted(world), "/previous.js")).toHaveLength(400 * KiB);
+  });
+});

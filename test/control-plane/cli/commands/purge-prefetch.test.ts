@@ -3,7 +3,9 @@
 
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { emptyPrefetchResult } from "../../../../control-plane/api/prefetch/prefetch-run.ts";
 import { register } from "../../../../control-plane/cli/commands/purge.node.ts";
+import { buildErrors } from "../../../../control-plane/client/build-files.ts";
 import { BUILD_URLS, buildApi, writeBuild } from "../../client/built-site.ts";
 import { FakeApi, RECEIPT, type Responder } from "../fake-api.ts";
 import { runCommand } from "../run-command.ts";
@@ -39,6 +41,22 @@ test("a hash of small letters counts beside other hashed files, and a word elsew
   const run = await ship(buildApi(), PREFIX, writeBuild([...hashed, "settings.js", "assets/logo-qxkwzpab.png"]));
   expect(api.requests[1]).toMatchObject({ body: { urls: hashed.map((path) => `https://h/docs/${path}`) } });
   expect(run.err).toMatch(/do not look hashed: \/settings\.js\s*$/);
+});
+
+test("Turbopack's names count as hashed", async () => {
+  const hashed = ["00-oq1p4h3-64.js", "03jwh5lprxa-s.js", "0ky06-ir-w0ye.js", "turbopack-0d-2r3_6cj-9z.js"];
+  await ship(buildApi(), PREFIX, writeBuild(hashed));
+  expect(api.requests[1]).toMatchObject({ body: { urls: hashed.map((path) => `https://h/docs/${path}`) } });
+});
+
+test.each([
+  ["weur responded with status 404", true],
+  ["The regions that may serve this request cannot be reached.", false],
+])("the cause '%s' is printed, and blames the folder: %s", (detail, blamesFolder) => {
+  const failures = [{ url: BUILD_URLS[0], detail }];
+  const errors = buildErrors({ ...emptyPrefetchResult(), failures });
+  expect(errors.at(-1)).toBe(`${BUILD_URLS[0]}: ${detail}`);
+  expect(errors.join().includes("this folder")).toBe(blamesFolder);
 });
 
 test.each(BUILD_URLS)("a warning names the one file that is not immutable: %s", async (unmarked) => {
