@@ -154,6 +154,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...scenarios("one-cdn hostile-requests uploads"),
     "platform/plain-http",
     "cost/changed-keys",
+    "cost/kerberos",
     "cost/strangers",
     ...sites("graphql nginx-real-ip sveltekit"),
   ],
