@@ -53,7 +53,7 @@ const VISITOR_HEADERS = ["cf-connecting-ip", CLIENT_HEADER, DATA_CENTRE_HEADER, 
 export function forOwnCode(meridian: Meridian, platform: Platform, ownEncodings?: readonly string[]): Handler {
   async function call(request: Request, env: Environment, ctx: ExecutionContext, body: "plain" | "encoded") {
     const visit = visits.getStore();
-    const placed = visit === undefined ? request : ofVisitor(request, visit.request);
+    const placed = withTrueLength(visit === undefined ? request : ofVisitor(request, visit.request));
     const response = await visits.run(undefined, () => meridian.fetch(placed, env, ctx));
     const view = body === "encoded" ? encoded(response) : decoded(response, after);
     visit?.calls.push({ request, response, view });
@@ -101,4 +101,21 @@ function ofVisitor(request: Request, visitor: Request): Request {
     if (value !== null) placed.headers.set(name, value);
   }
   return placed;
+}
+
+/**
+ * The property by which workerd shows how many bytes a stream has left, if it knows that. Its own `fetch` sends that
+ * number, whatever the request's headers say.
+ */
+const STREAM_LENGTH = Object.getOwnPropertySymbols(ReadableStream.prototype).find(
+  (key) => key.description === "length",
+);
+
+/** Corrects `Content-Length`, which `new Request(request, { body })` copies from the visitor's request. */
+function withTrueLength(request: Request): Request {
+  const length: unknown = STREAM_LENGTH && request.body && Reflect.get(request.body, STREAM_LENGTH);
+  if (typeof length !== "bigint" || request.headers.get("content-length") === `${length}`) return request;
+  const corrected = new Request(request);
+  corrected.headers.set("content-length", `${length}`);
+  return corrected;
 }

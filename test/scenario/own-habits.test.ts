@@ -97,3 +97,13 @@ test("the hook's ctx keeps work running after an exception", async () => {
   expect((await cdn.fetch("/fails")).status).toBe(502);
   await expect.poll(() => received).toContain("/report");
 });
+
+test.each([
+  ["shorter", "/edits", "name=Ann&captcha=4711", "name=Ann"],
+  ["longer", "/edits", "drink=tea", "drink=green-tea"],
+  ["empty", "/edits", "&captcha=4711", ""],
+  ["shorter, if it is large", "/edits", `${"x".repeat(200_000)}&captcha=4711`, "x".repeat(200_000)],
+  ["another one in fetchOrigin", "/hook-edits", "from=the-visitor", "from=the-hook"],
+])("own code can make a POST's body %s", async (_, path, body, received) => {
+  expect(await textOf(path, { method: "POST", body })).toBe(`POST ${path} ${received}`.trim());
+});

@@ -30,6 +30,10 @@ const HABITS = {
     if (way === "?rewriter") return new HTMLRewriter().transform(response);
     return new Response(await response.text(), response);
   },
+  async edits(request, cache) {
+    const body = (await request.text()).replace("&captcha=4711", "").replace("tea", "green-tea");
+    return cache(new Request(request, { body }));
+  },
   copies: async (request, cache) => new Response(await (await cache(new Request(request))).arrayBuffer()),
 };
 
@@ -40,6 +44,7 @@ export default {
     return habit === undefined ? cache(request) : habit(request, cache, env, ctx);
   },
   fetchOrigin(request, next, { ctx }) {
+    if (request.url.endsWith("/hook-edits")) return next(new Request(request, { body: "from=the-hook" }));
     // As an error tracker sends its report.
     if (!request.url.endsWith("/fails")) return next(request);
     ctx.waitUntil(scheduler.wait(1).then(() => fetch(new URL("/report", request.url), { method: "POST" })));
