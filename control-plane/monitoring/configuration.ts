@@ -5,7 +5,7 @@
 export interface ScrapedApi {
   /** Scheme, host and port. */
   readonly url: string;
-  /** A file with a token of the scope `read`. */
+  /** A file with a token of the scope `metrics`. */
   readonly tokenFile: string;
 }
 

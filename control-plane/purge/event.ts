@@ -145,6 +145,8 @@ export interface RequestEvent extends Logged, Requested {
    * logged.
    */
   readonly count: number;
+  /** What a refused purge has named: its first scopes as the audit log shows them, and the number of all. */
+  readonly tried?: { readonly about: readonly string[]; readonly of: number } | undefined;
 }
 
 /** A version of the configuration (config/version/). Its dot is its id. */

@@ -29,7 +29,7 @@ const GUARDED = [
   ["POST", "/v1/regions/weur/undrain", ["regions", "admin"]],
   ["GET", "/v1/stats", ["read", "admin"]],
   ["GET", "/v1/explain?url=https://shop.example/", ["read", "admin"]],
-  ["GET", "/metrics", ["read", "admin"]],
+  ["GET", "/metrics", ["metrics", "read", "admin"]],
 ] as const;
 
 describe.each(GUARDED)("%s %s", (method, path, scopes) => {

@@ -182,11 +182,11 @@ test("a token that is being revoked creates no other, and what it created before
   const { ids } = await change(network, create(network, "weur", "lead"));
   const [creator = ""] = ids;
   const child = await change(network, create(network, "enam", "child", { by: "lead", creator }));
-  await change(network, create(network, "enam", "grandchild", { by: "child" }));
+  await change(network, create(network, "enam", "grandchild", { by: "child", creator: child.ids[0] }));
   const revocation = network.hub("weur").tokens.revoke({ v: 1, by: "admin", rights: ALL, name: "", ids });
   // At the same moment, at a hub that does not know it yet.
   const rival = create(network, "apac", "rival", { by: "lead", creator });
-  expect(await change(network, revocation)).toMatchObject({ created: ["child", "rival"] });
+  expect(await change(network, revocation)).toMatchObject({ created: ["child", "grandchild", "rival"] });
   await change(network, rival);
   expect(await refusalOf(network, create(network, "apac", "late", { by: "lead", creator }))).toBe("no-such-token");
   expect(
@@ -281,4 +281,17 @@ test("a repeated revocation follows only tokens that the requester may revoke", 
   expect(await namesAt(network, "enam")).toEqual(["deploys"]);
   expect(await change(network, again("config"))).toMatchObject({ created: [] });
   expect(await namesAt(network, "enam")).toEqual([]);
+});
+
+test("revoking a token ends the secret that it has rotated, but not the older tokens of that name", async () => {
+  const network = await met(THREE);
+  const made = async (name: string, more: Partial<TokenCommand> = {}) =>
+    (await change(network, create(network, "weur", name, { scopes: ["admin"], ...more }))).ids[0];
+  const ops = await made("ops");
+  await made("cms", { by: "ops", creator: ops });
+  const contractor = await made("contractor", { by: "ops", creator: ops });
+  await made("ops", { by: "contractor", creator: contractor, replaces: [ops] });
+  const command = { v: 1, by: "admin", rights: ALL, name: "contractor", ids: [contractor], withCreated: true };
+  expect(await change(network, network.hub("weur").tokens.revoke(command))).toMatchObject({ alsoRevoked: ["ops"] });
+  expect(await namesAt(network, "weur")).toEqual(["cms"]);
 });

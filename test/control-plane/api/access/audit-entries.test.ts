@@ -83,3 +83,22 @@ test("a limited token sees only its own entries", async () => {
   expect(await entries(world, { bearer: secret })).toMatchObject([{ by: "shopper", outcome: "scope-missing" }]);
   expect(await entries(world)).toHaveLength(2);
 });
+
+test("a refused purge's entry says what was tried, without queries", async () => {
+  const world = await Deployment.start();
+  await world.request("/v1/purges", { ...json({ everything: true }), as: "read" });
+  await world.request("/v1/purges", { ...json({ urls: ["https://a.example/b?key=s3cret"] }), as: "read" });
+  await world.request("/v1/purges", { ...json({ tags: ["a"] }), bearer: "guess-guess-guess" });
+  expect(await entries(world)).toMatchObject([
+    { action: "POST /v1/purges", about: [] },
+    { by: "read", outcome: "scope-missing", about: ["https://a.example/b?..."], of: 1 },
+    { by: "read", outcome: "scope-missing", about: [expect.stringContaining("everything")] },
+  ]);
+});
+
+test("refused purges are not counted on the entry of a refused read", async () => {
+  const world = await Deployment.start();
+  for (let count = 0; count < 50; count++) await world.request("/v1/purges", { ...json({ tags: ["a"] }), as: "read" });
+  await world.request("/v1/audit", { as: "read" });
+  expect((await entries(world))[0]).toMatchObject({ action: "GET /v1/audit", count: 1 });
+});

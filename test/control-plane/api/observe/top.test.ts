@@ -136,3 +136,27 @@ test("the misses of all regions get advice, but not for a limited token or a ref
   } as const;
   expect(await measured(await Deployment.start({ tokens: [limited] }))).not.toHaveProperty("advice");
 });
+
+test("only an admin sees a signed link's signature, and the masked URL cannot be purged", async () => {
+  const world = await Deployment.start();
+  const link = "https://shop.example/manual.pdf?page=2&sig=9f86d081884c7d659a2feaa0c55ad015";
+  world.measure("weur", {}, { urls: { [link]: counts(3) } });
+  const nameFor = async (as: string) => (await (await world.request("/v1/top", { as })).json()).urls[0].name;
+  const masked = "https://shop.example/manual.pdf?page=2&sig=…";
+  expect([await nameFor("admin"), await nameFor("read")]).toEqual([link, masked]);
+  const body = JSON.stringify({ urls: [masked] });
+  const purge = { method: "POST", headers: { "content-type": "application/json" }, body, as: "admin" };
+  const refusal = await world.request("/v1/purges", purge);
+  expect([refusal.status, await refusal.text()]).toEqual([422, expect.stringContaining("is masked")]);
+});
+
+test("a token with the scope metrics reads /metrics and no URL", async () => {
+  const world = await Deployment.start();
+  const body = JSON.stringify({ name: "prometheus", scopes: ["metrics"] });
+  const creation = { method: "POST", headers: { "content-type": "application/json" }, body, as: "admin" };
+  const { secret: bearer } = await (await world.request("/v1/tokens", creation)).json();
+  const statuses = {};
+  for (const path of ["/metrics", "/v1/top", "/v1/traffic", "/v1/purges"])
+    statuses[path] = (await world.request(path, { bearer })).status;
+  expect(statuses).toEqual({ "/metrics": 200, "/v1/top": 403, "/v1/traffic": 403, "/v1/purges": 403 });
+});

@@ -89,14 +89,14 @@ test.each(["refused", "started"])("%s requests displace no changes", (outcome) =
 test("of a flood of refusals some are logged, and each counts those before it", () => {
   const sampler = new RefusalSampler({ burst: 2, perSecond: 0.1 });
   const at = (seconds: number) => epochMillis(1_000_000 + seconds * 1_000);
-  expect([1, 2, 3, 4].map(() => sampler.take("", at(0)))).toEqual([1, 1, 0, 0]);
-  expect(sampler.take("", at(10), 5)).toBe(7);
+  expect([1, 2, 3, 4].map(() => sampler.take({ by: "", action: "GET /v1/top" }, at(0)))).toEqual([1, 1, 0, 0]);
+  expect(sampler.take({ by: "", action: "GET /v1/top" }, at(10), 5)).toBe(7);
 });
 
 test("requests without a valid token do not hide what a stolen one tries", () => {
   const sampler = new RefusalSampler({ burst: 1, perSecond: 0.1 });
-  for (let count = 0; count < 100; count++) sampler.take("", epochMillis(0));
-  expect(sampler.take("ci", epochMillis(0))).toBe(1);
+  for (let count = 0; count < 100; count++) sampler.take({ by: "", action: "GET /v1/top" }, epochMillis(0));
+  expect(sampler.take({ by: "ci", action: "GET /v1/top" }, epochMillis(0))).toBe(1);
 });
 
 test("an entry names the version that was written, and its comment", () => {
