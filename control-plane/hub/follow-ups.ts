@@ -44,7 +44,7 @@ export const RATE_LIMITED_HOSTS = 64;
  * The schedule of delayed purges for one webhook or one host. A webhook's purge is repeated later; a host's too
  * frequent purges are postponed.
  */
-export interface Series extends Pick<OwedChange, "by" | "scopes"> {
+export interface Series extends Pick<OwedChange, "by" | "scopes" | "reason"> {
   readonly calledAt: EpochMillis;
   /** How many of the purges scheduled for the call at `calledAt` have been made. */
   readonly made: number;
@@ -80,7 +80,7 @@ const notAfter = ({ calledAt, saves, ...rest }: Series, now: EpochMillis): Serie
  */
 export function afterChange(
   before: readonly Series[],
-  { by, scopes, isRepeated }: OwedChange,
+  { by, scopes, isRepeated, reason }: OwedChange,
   now: EpochMillis,
 ): { list: readonly Series[]; immediate: readonly Scope[] } {
   const list = before.map((series) => notAfter(series, now)).filter((series) => isActive(series, now));
@@ -90,7 +90,7 @@ export function afterChange(
   for (const scope of scopes) {
     const host = scope.kind === "tag" ? hostOfPagesTag(scope.tag) : undefined;
     if (host !== undefined && (byHost.has(host) || byHost.size < RATE_LIMITED_HOSTS)) {
-      const series = { by, scopes: [scope], calledAt: now, ...afterSave(byHost.get(host), host, now) };
+      const series = { by, reason, scopes: [scope], calledAt: now, ...afterSave(byHost.get(host), host, now) };
       // mutant: last-save-lost, with byHost.set(host, { ...series, made: 1 });
       byHost.set(host, series);
       if (series.made === 0) continue;

@@ -44,6 +44,8 @@ interface Queue {
   readonly scopes: readonly Scope[];
   /** The name to log as the requester when the queued scopes are purged. */
   readonly by: string;
+  /** Names the latest save among the queued changes. */
+  readonly reason?: string | undefined;
   /** The rate limit's token bucket. A large purge can overdraw it. */
   readonly bucket?: Bucket;
   /**
@@ -99,7 +101,7 @@ export class OwedChanges {
    * disk fails.
    */
   async take(change: OwedChange): Promise<OwedResponse> {
-    const { by, extent, missed, isAnnounced } = change;
+    const { by, extent, missed, isAnnounced, reason } = change;
     const { ports, peers } = this.#parts;
     const before = this.#owed;
     const others = missed.filter((region) => peers.others.includes(region));
@@ -108,7 +110,7 @@ export class OwedChanges {
     const held = before.away.length === 0 ? { ...before.held, wideAt: changedAt } : before.held;
     const { list: repeats, immediate: scopes } = afterChange(before.repeats ?? [], change, changedAt);
     const owed = { ...before, held, repeats, away: [...new Set([...before.away, ...others])], changedAt };
-    this.#save({ ...owed, [name]: merged(owed[name], { scopes, by, isAnnounced }) });
+    this.#save({ ...owed, [name]: merged(owed[name], { scopes, by, isAnnounced, reason }) });
     const event = this.#release(name);
     const isLogged = this.#owed[name].scopes.length === 0 && scopes.length === change.scopes.length;
     for (const region of others) if (!before.away.includes(region)) void this.#probe(region);
@@ -155,7 +157,7 @@ export class OwedChanges {
     const { prompt, repeats = [] } = this.#owed;
     if (nextDueAt(repeats) === undefined) return;
     const { due, rest } = takeDue(repeats, this.#parts.ports.now());
-    const queue = due.reduce((so, { scopes, by }) => merged(so, { scopes, by, isAnnounced: true }), prompt);
+    const queue = due.reduce((so, series) => merged(so, { ...series, isAnnounced: true }), prompt);
     this.#save({ ...this.#owed, prompt: queue, repeats: rest });
   }
 
@@ -183,7 +185,7 @@ export class OwedChanges {
     // mutant: owed-without-rate-limit
     if (kind === "refused") return undefined;
     const purge = { kind: "purge", severity: "hard", scopes, by: queue.by, requestDigest: "" } as const;
-    const event = ledger.append<PurgeEvent>(purge);
+    const event = ledger.append<PurgeEvent>({ ...purge, ...(queue.reason && { reason: queue.reason }) });
     this.#logged(event);
     peers.push();
     const left = bucket.left - Math.max(0, bytesOf(scopes) / OWED_PURGE_BYTES - 1);
@@ -232,9 +234,9 @@ export class OwedChanges {
   }
 }
 
-function merged(queue: Queue, { scopes, by, isAnnounced = queue.isAnnounced }: Queue): Queue {
+function merged(queue: Queue, { scopes, by, isAnnounced = queue.isAnnounced, reason = queue.reason }: Queue): Queue {
   if (scopes.length === 0) return queue;
   const several = [queue.by, by].every((name) => name.startsWith("route:")) ? SEVERAL_ROUTES : SEVERAL_REQUESTERS;
   const isOne = queue.scopes.length === 0 || queue.by === by;
-  return { ...queue, scopes: widened([...queue.scopes, ...scopes]), by: isOne ? by : several, isAnnounced };
+  return { ...queue, scopes: widened([...queue.scopes, ...scopes]), by: isOne ? by : several, isAnnounced, reason };
 }

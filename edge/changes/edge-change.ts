@@ -2,16 +2,18 @@
 // then forgets its own copies and its data centre's lease. In the other order, it could copy the old response again in between.
 // A purge that the response announces, or that an edit causes, goes to a hub, and reaches the copies like any other.
 
+import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { sitesOfHost } from "../../config/runtime/url/host-aliases.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { hostsOf, pagesTag } from "../../control-plane/purge/purge-target.ts";
+import { saveReason } from "../../control-plane/purge/save-reason.ts";
 import { announcedPurge } from "../http/announced-purge.ts";
 import { cacheStatusMember } from "../http/cache-status.ts";
 import type { KnownRegions, ProbePorts } from "../regions/known-regions.ts";
 import type { Admitted, AdmittedRequest } from "../request/admit.ts";
 import { purgingRouteOf } from "../request/back-office.ts";
-import { keyOfAdmitted } from "../request/cache-key.ts";
+import { keyOfAdmitted, readingRoutes } from "../request/cache-key.ts";
 import type { ShardId } from "../ring/known-rings.ts";
 import type { UpstreamResponse } from "../tier/tier.ts";
 import type { Change } from "../tier/wire.ts";
@@ -78,7 +80,11 @@ export async function purgeAnnounced<Ports extends ReportPorts>(
   if (purge === undefined && groups.length === 0) return undefined;
   // A purge with announced URLs must obey the residency of the request's own route.
   const requester = purge === undefined && purging !== undefined ? purging : route;
-  const made = { site: `${new URL(url).origin}/`, groups, config, route: requester };
+  const site = `${new URL(url).origin}/`;
+  // Every region sees the reason, so it has no path that a route with residency handles.
+  const isResident = [route, purging, ...readingRoutes(config.routes, url)].some((one) => one?.residency !== undefined);
+  const reason = purging && saveReason(method, isResident ? site + MASK : url);
+  const made = { site, groups, config, route: requester, reason };
   return reportAnnounced(purge ?? { urls: [], prefixes: [] }, made, reportingEdge(serving, edge, ports));
 }
 

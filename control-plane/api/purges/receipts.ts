@@ -3,8 +3,11 @@
 
 import type { z } from "zod";
 import { instant } from "../../../config/runtime/units.ts";
+import type { TokenRecord } from "../../access/access.ts";
+import { mayExplain } from "../../access/token-limits.ts";
 import type { PurgeCommand, Receipt, ReceiptState } from "../../hub/commands.ts";
 import type { Scope } from "../../purge/event.ts";
+import { savedUrlOf } from "../../purge/save-reason.ts";
 import { SCOPE_FIELDS, textOf } from "../../purge/scope.ts";
 import type { receiptSchema } from "../schemas.ts";
 
@@ -46,6 +49,15 @@ export function receiptResponse(receipt: Receipt, wait?: PurgeCommand["wait"]): 
     completeBy: instant(receipt.completeBy),
     edgeLeasesUntil: instant(receipt.edgeLeasesUntil),
     detail: wait === undefined || reached(state, wait) ? undefined : notReached(state, wait),
+  };
+}
+
+/** The response for a receipt that `token` reads. It names a save only if the token may read the save's URL. */
+export function receiptFor(token: TokenRecord, receipt: Receipt): UnsignedReceipt {
+  const saved = savedUrlOf(receipt);
+  return {
+    ...receiptResponse(receipt),
+    ...(saved !== undefined && !mayExplain(token, saved) && { reason: undefined }),
   };
 }
 

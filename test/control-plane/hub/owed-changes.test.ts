@@ -272,3 +272,23 @@ test("the saves of more hosts than are counted all purge, and the hub forgets th
   await save(network);
   expect(counted()).toBe(1);
 });
+
+test("a purge names its save, the latest if saves share it, and a later change does not inherit the name", async () => {
+  const network = await met(THREE);
+  network.delay = () => 1;
+  for (let count = 1; count <= 13; count++) {
+    await take(network, [], {
+      ...EVERYWHERE,
+      isAnnounced: true,
+      scopes: pagesOf("site.test"),
+      reason: `save ${count}`,
+    });
+    await network.run(2_000);
+  }
+  network.kill("weur");
+  network.start("weur");
+  await network.run(SETTLING);
+  await take(network, ["/a"], EVERYWHERE);
+  const reasons = purges(network).map(({ reason }) => reason);
+  expect(reasons.slice(0, 4)).toEqual([undefined, "save 13", "save 10", "save 9"]);
+});

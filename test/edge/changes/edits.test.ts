@@ -259,3 +259,19 @@ test.each([
     expect(cdn.purgedTags).toEqual(purges ? ["meridian-pages:site.test"] : []);
   },
 );
+
+const SAVES = { name: "saves", origin: "shop", mode: "bypass", invalidation: "site" };
+const RESIDENT = { name: "resident", origin: "shop", residency: ["weur"] };
+const LONG = "/tea".repeat(100);
+
+test.each([
+  ["without its query", [SAVES], "/posts/7?draft=ann", "/posts/7"],
+  ["without a secret", [SAVES], "/posts/0f8fad5b-d9cb-469f-a165-70867728950e/edit", "/posts/…/edit"],
+  ["within 200 characters", [SAVES], LONG, `${LONG.slice(0, 178)}…`],
+  ["without the path of a route with residency", [{ ...SAVES, ...RESIDENT }], "/patients/ann", "/…"],
+  ["without a path whose GET has residency", [{ ...RESIDENT, match: { methods: ["GET"] } }, SAVES], "/ann", "/…"],
+])("a purge names its save %s", async (_, routes, target, path) => {
+  const cdn = new TwoTiers(routes, () => ({}));
+  await cdn.get(target, MEMBER, "POST");
+  expect(cdn.purgeReasons).toEqual([`POST http://site.test${path}`]);
+});
