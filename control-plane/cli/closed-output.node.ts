@@ -13,7 +13,7 @@ const EXIT_CLOSED_PIPE = 141;
 
 /** The commands that change nothing. */
 const PRINTING_COMMANDS = [
-  ...["status", "top", "explain", "tail", "doctor", "audit", "sign", "cost", "distances", "completion"],
+  ...["status", "top", "explain", "logs", "tail", "doctor", "audit", "sign", "cost", "distances", "completion"],
   ...["purge show", "purge list", "purge verify", "config diff", "config history", "token list"],
   ...["region list", "region replace", "latency history"],
 ];

@@ -35,8 +35,9 @@ export const COMMAND_GROUPS: Readonly<Record<string, readonly ListedCommand[]>> 
     {
       name: "explain",
       usage: "[options] <url-or-request-id>",
-      description: "explain how a URL is cached, or trace a recent request",
+      description: "explain how a URL is cached, or trace a request",
     },
+    { name: "logs", usage: "[options]", description: "search the requests of the last seven days" },
     { name: "tail", usage: "[options]", description: "stream live requests from all regions" },
     {
       name: "doctor",

@@ -19,6 +19,8 @@ import type {
   DryRun,
   ExplainRequest,
   Explanation,
+  PastRequests,
+  PastRequestsQuery,
   PrefetchRequest,
   PrefetchResult,
   Problem,
@@ -64,6 +66,7 @@ const PATHS = {
   refill: "/v1/refills",
   regions: "/v1/regions",
   explain: "/v1/explain",
+  pastRequests: "/v1/requests",
 } as const satisfies { readonly [Name in keyof typeof ROUTES]?: (typeof ROUTES)[Name]["path"] };
 
 /** Calls a deployment's control API. Every method except `refill` throws `MeridianError` on failure. */
@@ -174,6 +177,14 @@ export class MeridianClient {
    */
   async explain(request: Omit<ExplainRequest, "live"> & { readonly live?: boolean }): Promise<Explanation> {
     return this.#read<Explanation>(await send(this.#options, { path: PATHS.explain, query: request }), "rules");
+  }
+
+  /**
+   * Searches the requests of the last seven days. It needs the scope `audit`. The result says in `isSampled`, `missing`
+   * and `stopped` what it may lack.
+   */
+  async requests(query: PastRequestsQuery = {}): Promise<PastRequests> {
+    return this.#read<PastRequests>(await send(this.#options, { path: PATHS.pastRequests, query }), "isSampled");
   }
 
   #read<Value>({ status, json }: ReadResponse, member: string & keyof Value): Value {

@@ -18,6 +18,7 @@ type RegionsResponse = z.output<typeof regionListSchema>;
 type ExplanationResponse = z.output<typeof explanationSchema>;
 type ProblemResponse = z.output<typeof problemSchema>;
 
+export type { PastRequestsQuery, PastRequestsResponse as PastRequests } from "../api/observe/past-requests.ts";
 export type { PrefetchResult } from "../api/prefetch/lines.ts";
 export type {
   DryRunResponse as DryRun,

@@ -36,6 +36,8 @@ export const DASHBOARD_LIMITS = {
   dashboardPurgeSeconds: 5,
   /** Requests that the live tail keeps: two screens full. */
   dashboardTailRequests: 40,
+  /** Requests or groups that a search of the past shows. */
+  dashboardPastRequests: 100,
   /**
    * The live tail's stream counts as broken after this much silence. The API sends a line at least every five seconds.
    */

@@ -4,6 +4,7 @@
 import * as z from "zod";
 import { auditSchema, tokenListSchema } from "../api/access/access-routes.ts";
 import { explanationSchema } from "../api/observe/explanation.ts";
+import { pastRequestsSchema } from "../api/observe/past-requests.ts";
 import { tailLineSchema } from "../api/observe/tail.ts";
 import { topsSchema } from "../api/observe/top.ts";
 import { trafficSchema } from "../api/observe/traffic.ts";
@@ -33,6 +34,7 @@ export const responsesSchema = z.object({
   tokens: tokenListSchema,
   explanation: explanationSchema,
   tailLine: tailLineSchema,
+  past: pastRequestsSchema,
 });
 
 export type Responses = z.output<typeof responsesSchema>;

@@ -29,13 +29,7 @@ export function selectionOf(query: string): PageSelection {
       countries: oneOf("countries", "all"),
       caches: oneOf("caches", "all"),
     },
-    filters: {
-      status: text("status"),
-      outcome: text("outcome"),
-      host: text("host"),
-      path: text("path"),
-      region: text("region"),
-    },
+    filters: Object.fromEntries(Object.keys(NO_FILTERS).map((name) => [name, text(name)])) as TailFilters,
     isPaused: text("paused") === "true",
   };
 }

@@ -1,16 +1,25 @@
 // Keeps the live tail's stream in step with the page's state. Nothing else starts or stops it: it runs while the
-// Requests view is open, not paused and not idle, with the filters in the address.
+// Requests view is open, not paused and not idle, with the filters in the address. Each start also searches the past,
+// and for a period, an id or a grouping it does nothing else.
 
+import { instantOfPeriod } from "../client/past-result.ts";
+import { queryOf } from "./api-client.browser.ts";
+import { DASHBOARD_LIMITS } from "./limits.ts";
 import { isRefusal } from "./model.ts";
 import type { PageSession } from "./session.browser.ts";
-import type { PageState } from "./state.ts";
-import { filterProblem, type TailState } from "./tail.ts";
+import { maySearchIn, type PageState } from "./state.ts";
+import { filterProblem, isSearch, type TailFilters, type TailState } from "./tail.ts";
+
+/** When a live view searches again, because the requests from just before it opened were still on their way. */
+const SEARCH_AGAIN_MILLIS = [4_000, 40_000];
 
 export interface LiveStream {
   /** Starts, replaces or stops the stream, if the state demands it. */
   follow(): void;
   /** Starts a stream again that has failed, unless the API refused it and would do so again. */
   renew(): void;
+  /** Like `renew`, but also repeats a search. */
+  repeat(): void;
 }
 
 export function liveStream({ api, signal, state, dispatch }: PageSession): LiveStream {
@@ -26,25 +35,40 @@ export function liveStream({ api, signal, state, dispatch }: PageSession): LiveS
     followed = wishOf(state());
     if (signal.aborted) return;
     if (typeof followed === "string") return set({ kind: followed });
+    const filters = followed;
+    const invalid = filterProblem(filters);
+    if (invalid !== undefined) return set({ kind: "failed", problem: invalid });
+    void search(filters, stopped);
+    if (isSearch(filters)) return set({ kind: "paused" });
+    for (const delay of SEARCH_AGAIN_MILLIS) setTimeout(() => search(filters, stopped), delay);
     const onBreak = () => set({ kind: "connecting" });
     onBreak();
-    const problem =
-      filterProblem(followed) ??
-      (await api.tail(followed, stopped, {
-        onEvents: (events) => stopped.aborted || dispatch({ kind: "tail-events", events }),
-        onBreak,
-      }));
+    const problem = await api.tail(filters, stopped, {
+      onEvents: (events) => stopped.aborted || dispatch({ kind: "tail-events", events }),
+      onBreak,
+    });
     if (problem && !stopped.aborted) set({ kind: "failed", problem });
+  }
+
+  async function search(filters: TailFilters, stopped: AbortSignal): Promise<void> {
+    if (stopped.aborted || !maySearchIn(state())) return;
+    const [since = "", until = ""] = [filters.since, filters.until].map((text) => instantOfPeriod(text, Date.now()));
+    const limit = `${isSearch(filters) ? DASHBOARD_LIMITS.dashboardPastRequests : DASHBOARD_LIMITS.dashboardTailRequests}`;
+    const past = await api.call("past", `requests?${queryOf({ ...filters, since, until, limit })}`);
+    if (!stopped.aborted) dispatch({ kind: "searched", past });
+  }
+
+  function renew(): void {
+    const { stream } = state().tail;
+    if (stream.kind === "failed" && (!isRefusal(stream.problem) || stream.problem.status === 429)) void start();
   }
 
   return {
     follow() {
       if (wishOf(state()) !== followed) void start();
     },
-    renew() {
-      const { stream } = state().tail;
-      if (stream.kind === "failed" && (!isRefusal(stream.problem) || stream.problem.status === 429)) void start();
-    },
+    renew,
+    repeat: () => (isSearch(state().tail.filters) && state().tail.past ? void start() : renew()),
   };
 }
 
@@ -52,6 +76,7 @@ export function liveStream({ api, signal, state, dispatch }: PageSession): LiveS
 type Wish = TailState["filters"] | "paused" | "suspended";
 
 function wishOf({ address, isPaused, refreshMode, tail }: PageState): Wish {
+  if (address.view === "requests" && isSearch(tail.filters)) return tail.filters;
   if (address.view !== "requests" || isPaused) return "paused";
   return refreshMode.kind === "idle" ? "suspended" : tail.filters;
 }

@@ -1,20 +1,27 @@
-// The state of the live tail, which shows requests as they happen: its filters, whether it listens, and the latest
-// requests. `stream.browser.ts` starts and stops the stream.
+// The state of the Requests view: its filters, whether it listens, and its rows. It shows the latest requests and adds new
+// ones as they happen, unless the filters ask for a search of the past. `stream.browser.ts` does both.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import { matchesFilter } from "../../config/runtime/metrics/tail.ts";
+import { instantOfPeriod, PERIOD_FORMS } from "../client/past-result.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
-import { instantOf, type PageProblem, type PageTailEvent } from "./model.ts";
+import { instantOf, type PageProblem, type PageResult, type PageTailEvent } from "./model.ts";
+import type { Responses } from "./responses.ts";
 
-export type PageTailRequest = Extract<PageTailEvent, { kind: "request" }>;
+/** A request from the stream, or from the past. Only the latter says more about its copy and its client. */
+export type PageTailRequest = Omit<Extract<PageTailEvent, { kind: "request" }>, "kind"> &
+  Partial<Responses["past"]["requests"][number]>;
 
-/** The filters of the live tail, as in the query of `GET /v1/tail`. An empty one matches every request. */
-export interface TailFilters {
-  readonly status: string;
-  readonly outcome: string;
-  readonly host: string;
-  readonly path: string;
-  readonly region: string;
-}
+/** The fields of the form, as in the query of `GET /v1/requests`. An empty one matches every request. */
+export const NO_FILTERS = {
+  ...{ status: "", outcome: "", host: "", path: "", region: "" },
+  ...{ since: "", until: "", id: "", groupBy: "" },
+};
+
+export type TailFilters = Readonly<typeof NO_FILTERS>;
+
+/** Whether the filters ask for a search of the past, instead of the latest requests. */
+export const isSearch = ({ since, until, id, groupBy }: TailFilters): boolean => since + until + id + groupBy !== "";
 
 export interface TailState {
   readonly filters: TailFilters;
@@ -35,9 +42,9 @@ export interface TailState {
    * Whether the stream was ever suspended by an idle page. The list then has a gap that the user may not have noticed.
    */
   readonly wasSuspended: boolean;
+  /** The result of the search with these filters. */
+  readonly past?: PageResult<Responses["past"]>;
 }
-
-export const NO_FILTERS: TailFilters = { status: "", outcome: "", host: "", path: "", region: "" };
 
 export const EMPTY_TAIL: TailState = {
   filters: NO_FILTERS,
@@ -48,36 +55,59 @@ export const EMPTY_TAIL: TailState = {
   wasSuspended: false,
 };
 
-/** Converts what the user typed to the API's spelling: `404, 5XX` to `404,5xx`, and `products/*` to `/products/`. */
+/**
+ * Converts what the user typed to the API's spelling: `404, 5XX` to `404,5xx`, `products/*` to `/products/`, and a pasted
+ * URL to its host and path.
+ */
 export function filtersFrom(typed: (name: keyof TailFilters) => string): TailFilters {
-  const list = (name: keyof TailFilters) =>
-    typed(name)
+  const text = (name: keyof TailFilters): string => typed(name).trim();
+  const list = (name: keyof TailFilters): string =>
+    text(name)
       .toLowerCase()
       .split(/[\s,]+/)
       .filter(Boolean)
       .join(",");
-  const path = typed("path")
-    .trim()
-    .replace(/\*+$/, "")
-    .replace(/^(?=[^/])/, "/");
-  return { status: list("status"), outcome: list("outcome"), host: list("host"), path, region: list("region") };
+  const [, host = list("host"), rest = ""] = /^(?:https?:\/\/([^/?#]+))?([^#]*)/i.exec(text("path")) ?? [];
+  const path = rest.replace(/\*+$/, "").replace(/^(?=[^/])/, "/");
+  return {
+    ...{ status: list("status"), outcome: list("outcome"), host: host.toLowerCase(), path, region: list("region") },
+    ...{ since: text("since"), until: text("until"), id: list("id"), groupBy: list("groupBy") },
+  };
 }
 
-/** Refuses a pattern as the path, which the API would take literally, so that it would match nothing. */
-export const filterProblem = ({ path }: TailFilters): PageProblem | undefined =>
-  path.includes("*")
-    ? {
-        status: 400,
-        title: "Path prefix takes the beginning of a path, such as /products/, and no pattern",
-        errors: [],
-      }
-    : undefined;
+/** Refuses an unreadable time, and a pattern as the path, which the API would take literally. */
+export function filterProblem({ path, since, until }: TailFilters): PageProblem | undefined {
+  const refused = (title: string): PageProblem => ({ status: 400, title, errors: [] });
+  if (path.includes("*"))
+    return refused("Path prefix takes the beginning of a path, such as /products/, and no pattern");
+  const isTime = (text: string): boolean => text === "" || instantOfPeriod(text, 0) !== undefined;
+  return isTime(since) && isTime(until) ? undefined : refused(`Since and Until take ${PERIOD_FORMS}`);
+}
 
-/** The state with `filters`. Other filters empty the list, whose rows may not match them. */
-export const withFilters = (tail: TailState, filters: TailFilters): TailState =>
-  (Object.keys(filters) as (keyof TailFilters)[]).every((name) => filters[name] === tail.filters[name])
-    ? tail
-    : { ...EMPTY_TAIL, filters };
+/** The state with `filters`. The rows that match them stay. */
+export function withFilters(tail: TailState, filters: TailFilters): TailState {
+  if ((Object.keys(filters) as (keyof TailFilters)[]).every((name) => filters[name] === tail.filters[name]))
+    return tail;
+  const [status, outcome, host, regions] = [filters.status, filters.outcome, filters.host, filters.region].map(
+    (text) => (text === "" ? undefined : text.split(",")),
+  );
+  const matches = (request: PageTailRequest): boolean =>
+    matchesFilter({ status, outcome, host, path: filters.path }, request) &&
+    regions?.includes(request.region) !== false;
+  return { ...EMPTY_TAIL, filters, requests: tail.requests.filter(matches) };
+}
+
+/** The state after a search. While the view is live, the requests that were found join its rows. */
+export function withPast(tail: TailState, past: PageResult<Responses["past"]>): TailState {
+  const found = past.kind === "value" && !isSearch(tail.filters) ? past.value.requests : [];
+  return { ...tail, past, requests: latest([...found, ...tail.requests]) };
+}
+
+/** The newest requests, each once. Of two rows for one request, the later in `requests` is kept. */
+const latest = (requests: readonly PageTailRequest[]): PageTailRequest[] =>
+  [...new Map(requests.map((request) => [request.requestId, request])).values()]
+    .sort((a, b) => instantOf(b.at) - instantOf(a.at))
+    .slice(0, DASHBOARD_LIMITS.dashboardTailRequests);
 
 /** The state after `events`, which come oldest first for each region. Only the latest requests are kept. */
 export function withEvents(tail: TailState, events: readonly PageTailEvent[]): TailState {
@@ -104,8 +134,5 @@ export function withEvents(tail: TailState, events: readonly PageTailEvent[]): T
         break;
     }
   }
-  const requests = [...added, ...tail.requests]
-    .sort((a, b) => instantOf(b.at) - instantOf(a.at))
-    .slice(0, DASHBOARD_LIMITS.dashboardTailRequests);
-  return { ...tail, stream, silent, omitted, requests };
+  return { ...tail, stream, silent, omitted, requests: latest([...added, ...tail.requests]) };
 }

@@ -31,7 +31,7 @@ import { learnWatch } from "./tail.worker.ts";
 
 /**
  * The maximum number of metric series that an edge attaches to one request to a shard. Each attached top list gets a
- * third of this limit. The whole attachment takes 2 to 20 KiB.
+ * third of this limit. The whole attachment takes 2 to 25 KiB.
  */
 export const SERIES_SENT_ALONG = 12;
 

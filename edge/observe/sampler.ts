@@ -2,10 +2,11 @@
 // follow from one random number, the draw in the request's id (edge/request/trace.ts). The samples therefore overlap:
 // of the requests that Meridian itself chose to trace, the log has every one, unless its percentage is the smaller.
 
+import { drawOf } from "../../config/runtime/metrics/past-requests.ts";
 import type { TailLine } from "../../config/runtime/metrics/tail.ts";
 import { type Bucket, takeFrom } from "../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
-import { drawOf, type TraceContext, traceOf } from "../request/trace.ts";
+import { type TraceContext, traceOf } from "../request/trace.ts";
 import type { RequestRecord } from "./record.ts";
 
 /**

@@ -4,10 +4,9 @@
 /** The two hexadecimal digits of each byte. A table is many times as fast as `toString(16)` of a large number. */
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 
-function digits(): string {
-  const word = Math.random() * 2 ** 32;
+function digits(word = Math.random() * 2 ** 32): string {
   return `${HEX[word >>> 24]}${HEX[(word >>> 16) & 255]}${HEX[(word >>> 8) & 255]}${HEX[word & 255]}`;
 }
 
-/** 32 hexadecimal digits, as a trace id has (W3C Trace Context section 3.2.2.3). */
-export const newRequestId = (): string => digits() + digits() + digits() + digits();
+/** 32 hexadecimal digits, as a trace id has (W3C Trace Context section 3.2.2.3). The first eight are the second of `at`. */
+export const newRequestId = (at = Date.now()): string => digits(at / 1_000) + digits() + digits() + digits();

@@ -3,6 +3,7 @@
 // and attempt sends the same header to the origin, and it names a span of edge/observe/spans.ts.
 
 import { hash32 } from "../../config/runtime/hash.ts";
+import { drawOf } from "../../config/runtime/metrics/past-requests.ts";
 
 /** The spans of a request, outermost first. Only `edge` always exists. */
 export const SPANS = ["edge", "route", "shard", "shield", "origin"] as const;
@@ -52,9 +53,3 @@ export const spanId = (requestId: string, name: SpanName): string =>
     .join("");
 
 const isZero = (hex: string | undefined): hex is undefined => hex === undefined || /^0+$/.test(hex);
-
-/**
- * A random number for sampling a request, at least 0 and below 1. It is taken from the last 32 bits of the request's
- * id.
- */
-export const drawOf = (requestId: string): number => Number.parseInt(requestId.slice(-8), 16) / 2 ** 32;

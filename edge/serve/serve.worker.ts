@@ -34,7 +34,8 @@ async function serveClient(
   waitUntil: (work: Promise<unknown>) => void,
   recordOf: Arrival["recordOf"],
 ): Promise<Response> {
-  const [arrivedAt, requestId] = [now(), newRequestId()];
+  const arrivedAt = now();
+  const requestId = newRequestId(arrivedAt);
   const { method, headers } = sent;
   const headersList = withoutInternal(HeadersList.from(headers));
   const ports = new WorkerPorts(env, sent, waitUntil);

@@ -2,7 +2,7 @@
 // region's shards in this isolate. Bodies and information about clients are never stored.
 
 import type { TailWatch } from "../../config/runtime/metrics/tail.ts";
-import { RecentResponses, type TracedResponse } from "../../config/runtime/metrics/traced-response.ts";
+import type { TracedResponse } from "../../config/runtime/metrics/traced-response.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { addMillis, type EpochMillis, millis, toSeconds } from "../../config/runtime/units.ts";
 import { ageAt } from "../http/stored-response.ts";
@@ -20,7 +20,9 @@ const TRACED_OTHERS = 256;
 
 export class Observed {
   #watch: { readonly filters: TailWatch["filters"]; readonly until: EpochMillis } | undefined;
-  readonly #responses = RecentResponses.byOutcome(TRACED_HITS, TRACED_OTHERS);
+  /** Hits have a list of their own, because they would displace the others, which say more. */
+  readonly #hits: TracedResponse[] = [];
+  readonly #others: TracedResponse[] = [];
 
   listen({ filters, lasts }: TailWatch, now: EpochMillis): void {
     this.#watch = { filters, until: addMillis(now, lasts) };
@@ -42,7 +44,7 @@ export class Observed {
     const { answered, cacheStatus, timings, bornAt } = meta;
     // After a referral, the edge records the response that its client gets.
     if (meta.referred === undefined)
-      this.#responses.add({
+      this.#remember({
         requestId,
         at: now,
         tier,
@@ -60,10 +62,16 @@ export class Observed {
     return watch === undefined ? response : { ...response, meta: { ...meta, watch } };
   }
 
+  #remember(response: TracedResponse): void {
+    const [list, max] = response.outcome === "hit" ? [this.#hits, TRACED_HITS] : [this.#others, TRACED_OTHERS];
+    if (list.push(response) > max) list.shift();
+  }
+
   /** The responses to the request with this id. There are several if the request's shield was in this isolate too. */
   find(requestId: string): TracedResponse[] {
+    const found = [...this.#hits, ...this.#others].filter((response) => response.requestId === requestId);
     // Few responses are ever looked up, so their causes are computed only here.
-    return this.#responses.find(requestId).map((response) => {
+    return found.map((response) => {
       const { url, cacheStatus } = response;
       const cause = causeOf(response, cacheStatus, { hasQuery: () => url.includes("?"), isTooLarge: false });
       return { ...response, cause, cacheStatus: cacheStatus.map(short) };

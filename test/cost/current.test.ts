@@ -21,8 +21,8 @@ const NOTED: Ratios = {
   alarm: 23.8,
   subrequests: 1764.1,
   activeSeconds: 95.1,
-  rowsWritten: 506.5,
-  rowsRead: 649.4,
+  rowsWritten: 532.2,
+  rowsRead: 713.6,
 };
 
 /** By how much the bill and each figure may differ: another order of the same work moves them by a few per cent. */

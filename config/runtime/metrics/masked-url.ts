@@ -52,3 +52,9 @@ export function maskedUrl(url: string): string {
     looksRandom(part) ? MASK + (/@|%40/.test(part) ? "" : (EXTENSION.exec(part)?.[0] ?? "")) : part;
   return site + path.replace(/;[^/]*/g, "").replace(/[^/]+/g, masked) + query.replace(/[^?&=;]+/g, masked);
 }
+
+/** Turns a path into a URL. Otherwise `maskedUrl` would take everything before a `//` in the path for the site. */
+const ANY_SITE = "http://host";
+
+/** Like `maskedUrl`, for a path with its query. */
+export const maskedPath = (path: string): string => maskedUrl(ANY_SITE + path).slice(ANY_SITE.length);

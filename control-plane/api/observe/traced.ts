@@ -3,6 +3,7 @@
 import * as z from "zod";
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
+import type { PastRequest } from "../../../config/runtime/metrics/past-requests.ts";
 import type { TracedResponse } from "../../../config/runtime/metrics/traced-response.ts";
 import { instant } from "../../../config/runtime/units.ts";
 import type { TokenRecord } from "../../access/access.ts";
@@ -15,7 +16,7 @@ const TIERS = ["edge", "shard", "shield"] as const;
 
 const tracedSchema = z.strictObject({
   region: z.enum(REGION_IDS),
-  tier: z.enum(TIERS).meta({ description: "An edge is listed if its response did not come from a shard" }),
+  tier: z.enum(TIERS).meta({ description: "An edge is listed if no shard remembers the response" }),
   at: z.iso.datetime(),
   status: z.int(),
   outcome: z.string().meta({ description: "As in the metrics: hit, miss and so on" }),
@@ -42,6 +43,15 @@ export type TracedRequest = z.output<typeof tracedRequestSchema>;
 /** A tier's record of a recent response, with its region. */
 export interface FoundResponse extends TracedResponse {
   readonly region: RegionId;
+}
+
+/** A past request as its edge's record. */
+export function edgeResponseOf(
+  { scheme, host, path, fetchedAt, ...request }: PastRequest,
+  region: RegionId,
+): FoundResponse {
+  const ageSeconds = fetchedAt && Math.max(0, Math.floor((request.at - fetchedAt) / 1_000));
+  return { ...request, region, tier: "edge", url: `${scheme}://${host}${path}`, ageSeconds };
 }
 
 /**

@@ -112,7 +112,7 @@ const STEADY = "Let the origin send the same body each time";
 /** Rewords general advice so that it does not tell the reader of the doctor's report to run `doctor`. */
 export const withoutDoctor = (advice: string): string =>
   advice
-    .replace(/npx meridian doctor queries every origin/, "npx meridian tail --status 5xx shows how its requests fail")
+    .replace(/npx meridian doctor queries every origin/, "npx meridian logs --status 5xx shows how its requests fail")
     .replaceAll("npx meridian doctor", "this report");
 
 export const adviceResult = (advice: Advice): CheckResult =>

@@ -16,6 +16,7 @@ test.each([
   "prefetch",
   "doctor --url",
   "latency --path",
+  "logs --path",
   "tail --path",
   "chaos --path",
   "sign --prefix",

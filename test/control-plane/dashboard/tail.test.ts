@@ -6,8 +6,10 @@ import {
   EMPTY_TAIL,
   filterProblem,
   filtersFrom,
+  NO_FILTERS,
   type PageTailRequest,
   withEvents,
+  withFilters,
 } from "../../../control-plane/dashboard/tail.ts";
 
 const request = (requestId: string): PageTailRequest => ({
@@ -40,10 +42,31 @@ it("orders the requests of several regions by time", () => {
 
 it("reads filters as people type them, and refuses a pattern that would match nothing", () => {
   const typed = { status: " 404, 5XX", outcome: "Miss hit", host: "", path: "products/*", region: "WEUR," };
-  const filters = filtersFrom((name) => typed[name]);
-  expect(filters).toEqual({ status: "404,5xx", outcome: "miss,hit", host: "", path: "/products/", region: "weur" });
+  const filters = filtersFrom((name) => typed[name] ?? "");
+  expect(filters).toEqual({
+    ...NO_FILTERS,
+    status: "404,5xx",
+    outcome: "miss,hit",
+    host: "",
+    path: "/products/",
+    region: "weur",
+  });
   expect(filterProblem(filters)).toBeUndefined();
   expect(filterProblem({ ...filters, path: "/*.css" })?.title).toContain("no pattern");
+});
+
+it("reads a pasted URL as its host and path", () => {
+  const filters = filtersFrom((name) => (name === "path" ? " https://Shop.example/tea?size=2#top" : ""));
+  expect(filters).toEqual({ ...NO_FILTERS, host: "shop.example", path: "/tea?size=2" });
+});
+
+it.each(["14:05", "2027-02-30T10:00Z", "2027-01-05T14:05", "yesterday"])("refuses %s as a time", (since) => {
+  expect(filterProblem({ ...NO_FILTERS, since })?.title).toContain("an instant with its zone");
+});
+
+it("keeps the rows that match a narrower filter", () => {
+  const tail = withEvents(EMPTY_TAIL, [request("a"), { ...request("b"), status: 502 }]);
+  expect(withFilters(tail, { ...NO_FILTERS, status: "5xx" }).requests).toMatchObject([{ requestId: "b" }]);
 });
 
 it("names the regions that do not respond, until they do", () => {

@@ -126,7 +126,7 @@ test("an origin that fails only behind Meridian is not referred to the doctor, w
     errors: {},
     varied: [],
   });
-  expect(found).toMatchObject([{ advice: expect.stringMatching(/^(?!.*meridian doctor).*meridian tail/) }]);
+  expect(found).toMatchObject([{ advice: expect.stringMatching(/^(?!.*meridian doctor).*meridian logs/) }]);
 });
 
 test.each([

@@ -3,6 +3,7 @@
 import { gunzipSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
+import { PAST_PER_MINUTE } from "../../../config/runtime/metrics/past-requests.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
@@ -96,8 +97,11 @@ test("however many requests come before the timer ends, few wait", async () => {
 test("nothing is built for a request that is in no sample", async () => {
   // The timer of an earlier test may have been cancelled.
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS + TIMER_LATE_MILLIS);
-  const line = vi.spyOn(RequestRecord.prototype, "line", "get");
   const env = envWith({ requestLog: { to: LOG, percent: 1 }, traces: { to: "https://otel.example/", percent: 1 } });
+  // Past requests are sampled only beyond their limit.
+  for (let request = 0; request <= PAST_PER_MINUTE.clientError; request += 1) recordResponse("e".repeat(32), env);
+  await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
+  const line = vi.spyOn(RequestRecord.prototype, "line", "get");
   recordResponse("f".repeat(32), env);
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
   expect(line).not.toHaveBeenCalled();

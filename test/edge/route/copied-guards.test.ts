@@ -66,7 +66,7 @@ const PATHS = [
   "/a/..%2Fx.jpg",
 ];
 
-test("the chosen route has the protections of the route of every reading of the path", () => {
+test("the chosen route has the protections of the route of every reading of the path", async () => {
   const route = fc.tuple(fc.constantFrom(...PATTERNS), fc.constantFrom(...RULES));
   const property = fc.property(fc.array(route, { minLength: 1, maxLength: 4 }), (specific) => {
     const routes = routesOf(specific);
@@ -78,5 +78,5 @@ test("the chosen route has the protections of the route of every reading of the 
       expect(protectionsOf(choice.route), path).toEqual(expect.arrayContaining(wanted));
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
