@@ -36,7 +36,7 @@ export interface Series {
    * Every counted time, in the order of the responses, so that a later run can be compared with this one.
    */
   readonly times: readonly Millis[];
-  /** Responses by cache result: `hit`, `stale hit`, `revalidated`, `miss`, `bypass`, `unknown`. */
+  /** Responses by cache result: `hit`, `stale hit`, `revalidated`, `shield` (a miss that the shield had cached), `miss`, `bypass`, `unknown`. */
   readonly outcomes: Readonly<Record<string, number>>;
   /** The series' hits by where they were served. Absent if there were none. */
   readonly hitsFrom?: Readonly<Record<HitSource, number>>;

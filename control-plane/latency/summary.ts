@@ -146,7 +146,7 @@ export class Collector {
 
 function countResponse(counters: LatencyCounters, { outcome, status, region }: Observation): void {
   increment(counters.outcomes, outcomeName(outcome));
-  if (outcome.kind === "hit") {
+  if (outcome.kind === "hit" && outcome.tier !== "shield") {
     counters.hitsFrom ??= { edge: 0, confirmed: 0, region: 0 };
     counters.hitsFrom[outcome.tier === "edge" ? "edge" : outcome.confirmed ? "confirmed" : "region"]++;
   }
@@ -195,8 +195,11 @@ const medianOf = (values: readonly Millis[]): Millis => distribution(values).p50
 /** Rounds to whole microseconds: further digits are noise. */
 const rounded = (value: Millis): Millis => millis(Math.round(value * 1000) / 1000);
 
+/** A response from the shield's cache is a miss, as on every screen: the visitor's region did not have it. */
 function outcomeName(outcome: CacheOutcome): string {
-  return outcome.kind === "hit" && outcome.stale ? "stale hit" : outcome.kind;
+  if (outcome.kind !== "hit") return outcome.kind;
+  if (outcome.tier === "shield") return "shield";
+  return outcome.stale ? "stale hit" : "hit";
 }
 
 function increment(counts: Map<string, number>, name: string, by = 1): void {

@@ -22,8 +22,8 @@ export const VISITORS: Readonly<Partial<Record<ProbeKind, string>>> = {
 
 /** The caveat shown with the times of page views. */
 export const UNLIKE_A_BROWSER =
-  "A real browser also connects first, runs scripts, and loads other hosts' files and those that styles, scripts and " +
-  "srcset name. It starts on files before the page has ended, delays lazy pictures, and has its own cache and cookies.";
+  "A real browser also connects first, runs scripts, and loads other hosts' files and those that styles and scripts " +
+  "name. It starts on files before the page has ended, delays lazy pictures, and has its own cache and cookies.";
 
 /** `/app.js 41.2`: the slowest file of a series of page views, with its median time. */
 export const formatSlowest = ({ slowestFile }: Series): string =>
@@ -46,9 +46,11 @@ export function formatHits(kind: ProbeKind, series: Series): string {
   return share === undefined ? "?" : `${Math.round(share * 100)} %`;
 }
 
-/** Where a series' hits were served: `edge 28, region 2`. */
-export const formatSources = ({ hitsFrom }: Series): string =>
-  HIT_SOURCES.flatMap((source) => (hitsFrom?.[source] ? [`${source} ${hitsFrom[source]}`] : [])).join(", ");
+/** Where a series' cached responses were served: `edge 28, region 2, shield 3 (misses)`. */
+export function formatSources({ hitsFrom, outcomes: { shield } }: Series): string {
+  const hits = HIT_SOURCES.flatMap((source) => (hitsFrom?.[source] ? `${source} ${hitsFrom[source]}` : []));
+  return hits.concat(shield ? `shield ${shield} (${shield === 1 ? "miss" : "misses"})` : []).join(", ");
+}
 
 /** The median of the places' p50 values; undefined if no place has responses of this kind. */
 export const middleOf = ({ places }: LatencyReport, kind: ProbeKind): number | undefined =>

@@ -7,6 +7,7 @@ import type { Observation } from "../../../control-plane/latency/observation.ts"
 import type { ProbeKind } from "../../../control-plane/latency/plan.ts";
 import type { LatencyReport } from "../../../control-plane/latency/report.ts";
 import { Collector, type ProbeResult } from "../../../control-plane/latency/summary.ts";
+import { formatSources } from "../../../control-plane/latency/text.ts";
 
 const probe = (kind: ProbeKind, place = 0, round = 1) => ({ place, kind, round, sequence: 0 });
 const resultOf = (milliseconds: number, observation: Partial<Observation> = {}): ProbeResult => ({
@@ -166,6 +167,18 @@ it("distinguishes complete, partial and failed measurements", () => {
     ),
   ).toBe("some");
   expect(completeness(collect([["cold", failed]]))).toBe("none");
+});
+
+it("counts a response from the shield's cache as a miss, but does not take it for a cold one", () => {
+  const fromShield = resultOf(1, { outcome: { kind: "hit", tier: "shield", stale: false } });
+  const report = reportOf([
+    ["cold", fromShield],
+    ["warm", fromShield],
+    ["warm", resultOf(1, hit)],
+  ]);
+  const series = report.places[0]?.series.warm;
+  expect(series && [hitShare(series), formatSources(series)]).toEqual([0.5, "region 1, shield 1 (miss)"]);
+  expect(notesOn(report).join()).toContain("1 of 1 cold probes were served from a cache");
 });
 
 it("counts stale hits as hits, and omits responses without Cache-Status", () => {
