@@ -4,7 +4,8 @@
 //
 // **Decided: `cold` views name another port in `Host`.** The port is part of the cache key, but routes ignore it. So
 // the site starts with an empty cache, and nothing is purged. A query parameter would not do: it changes TTLs, and no
-// region is warmed with a page that has a query. Only a local run accepts such a host.
+// region is warmed with a page that has a query. Only a local run accepts such a host. `Meridian-Probe` names the real
+// host, under which the run counts these requests.
 
 import { randomInt } from "node:crypto";
 import { PROBE_HEADER } from "../../config/runtime/metrics/measuring-agent.ts";
@@ -201,8 +202,10 @@ class Visitor {
   /** With `port`, the view names that port in `Host`. */
   async view(kind: ProbeKind, place: ProbePlace, port?: number): Promise<ViewResult> {
     const { origin, host, local } = this.#options;
-    const { hostname } = new URL(measuredUrl(origin, "/", host));
-    const options = port === undefined ? this.#options : { ...this.#options, host: `${hostname}:${port}` };
+    const site = new URL(measuredUrl(origin, "/", host));
+    const headers = { ...this.#options.headers, [PROBE_HEADER]: `host=${site.host}` };
+    const options =
+      port === undefined ? this.#options : { ...this.#options, host: `${site.hostname}:${port}`, headers };
     const files: ViewRequest[] = [];
     for (const file of this.#files) {
       const ofFile = kind === "direct" && place.origin ? await local?.originOf(file.path, place) : undefined;

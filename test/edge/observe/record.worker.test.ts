@@ -45,6 +45,26 @@ test.each([
   expect(requests.map(([, count]) => count)).toEqual([1]);
 });
 
+test.each([
+  ["a local run counts a made-up port of `latency` under the real host", "sam", true, "shop.example"],
+  ["a deployment lets no client name another host", "afr", false, "shop.example:34567"],
+] as const)("%s", async (_, region, isLocal, host) => {
+  const config = compiledText({
+    origins: { shop: { url: "https://shop.example" } },
+    regions: { [region]: {} },
+    routes: [{ name: "all", origin: "shop" }],
+  });
+  const env = { MERIDIAN_CONFIG: config, ...(isLocal && { MERIDIAN_REGION: region }) } as unknown as Environment;
+  const sent = { url: "https://shop.example:34567/a", headers: { [PROBE_HEADER]: "host=shop.example" } };
+  const { request, response } = recorded(sent, { ...given({}), region });
+  record(request, response, { env, waitUntil: () => undefined });
+  await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
+  const { headers } = sendAlong({ region, shard: 0 }, {}).init;
+  const { tops = {} } = JSON.parse(new Headers(headers).get(COUNTS_HEADER) ?? "") as MeterPush;
+  const names = [tops.hosts, tops.paths, tops.urls, tops.missed].flatMap((list) => Object.keys(list ?? {}));
+  expect(names).toEqual([host, ...Array(3).fill(`https://${host}/a`)]);
+});
+
 test("a flood of refusals neither hides visitors' misses from advice and `explain`, nor lowers their share", async () => {
   const region = "oc";
   const config = compiledText({

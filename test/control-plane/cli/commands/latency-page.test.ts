@@ -94,6 +94,10 @@ describe("--page", { timeout: 30_000 }, () => {
     expect(run.out).toMatch(/A later visitor's page view takes [\d.]+ ms, against [\d.]+ ms without Meridian/);
     expect(run.out).toContain("A real browser also");
     expect(run.out).toContain("Left out, because they did not load: /gone.png (status 404).");
+    const hosts = requests.flatMap(({ server, headers }) =>
+      server === "cdn" ? (/^host=(.*)/.exec(`${headers["meridian-probe"]}`)?.[1] ?? headers.host) : [],
+    );
+    expect(new Set(hosts).size, "each made-up port comes with the real host").toBe(1);
     const style = requests.find(({ server, url }) => server === "origin" && url === "/a.css");
     expect(style?.headers).toMatchObject({
       accept: "text/css,*/*;q=0.1",
