@@ -19,34 +19,43 @@ export interface PageElement {
   label: string;
   /** Whether the element is inside a `template`, so that only a script can show it. */
   readonly isInert: boolean;
+  readonly parent: PageElement | undefined;
 }
 
-/** The elements of a response in their order; none if it is no page. */
-export const elementsOf: (response: SeenResponse) => readonly PageElement[] = memoizedFor((response: SeenResponse) => {
+type ParseOptions = { readonly scriptingEnabled: boolean };
+
+/** The elements of a response in their order, with those in `noscript`; none if it is no page. */
+export const elementsOf: (response: SeenResponse) => readonly PageElement[] = memoizedFor((response: SeenResponse) =>
+  parseElements(response, { scriptingEnabled: false }),
+);
+
+/** The elements of a response in their order. With `scriptingEnabled`, the content of `noscript` is only text. */
+export function parseElements(response: SeenResponse, options: ParseOptions): PageElement[] {
   const elements: PageElement[] = [];
-  const read = (parent: Tree.ParentNode, labelled: PageElement | undefined, isInert: boolean): void => {
-    for (const node of parent.childNodes) {
+  const read = (tree: Tree.ParentNode, parent?: PageElement, labelled?: PageElement): void => {
+    const isInert = parent !== undefined && (parent.isInert || parent.name === "template");
+    for (const node of tree.childNodes) {
       if ("value" in node) extend(labelled, node.value);
       if (!("tagName" in node)) continue;
       const attributes = Object.fromEntries(node.attrs.map(({ name, value }) => [name, value]));
-      const element = { name: node.tagName, attributes, label: "", isInert };
+      const element = { name: node.tagName, attributes, label: "", isInert, parent };
       elements.push(element);
       extend(labelled, attributes.alt ?? "");
-      if ("content" in node) read(node.content, undefined, true);
-      else read(node, element.name === "a" || (element.name === "title" && !labelled) ? element : labelled, isInert);
+      if ("content" in node) read(node.content, element);
+      else read(node, element, element.name === "a" || (element.name === "title" && !labelled) ? element : labelled);
     }
   };
   const html = htmlOf(response);
-  if (html !== "") read(treeOf(html), undefined, false);
+  if (html !== "") read(treeOf(html, options));
   return elements;
-});
+}
 
 function extend(element: PageElement | undefined, text: string): void {
   if (element !== undefined)
     element.label = `${element.label} ${text}`.replace(/\s+/g, " ").trim().slice(0, LABEL_CHARACTERS);
 }
 
-function treeOf(html: string): Tree.Document {
+function treeOf(html: string, options: ParseOptions): Tree.Document {
   const document = defaultTreeAdapter.createDocument();
   // Thrown to stop the parser, which offers no other way.
   const enough = new Error("the page is beyond the limits");
@@ -62,7 +71,7 @@ function treeOf(html: string): Tree.Document {
     onItemPop: () => void depth--,
   };
   try {
-    parse(html, { treeAdapter, scriptingEnabled: false });
+    parse(html, { treeAdapter, ...options });
   } catch (error) {
     if (error !== enough) throw error;
   }

@@ -51,8 +51,11 @@ function looksLikeAction(url: URL, destination: Destination): boolean {
 }
 
 /** The HTTP links of a page in their order, with its feeds, but without those that only describe it, such as its canonical URL. */
-export function linksOfPage(page: SeenResponse, pageUrl: URL): PageLink[] {
-  const elements = elementsOf(page).filter(({ isInert }) => !isInert);
+export const linksOfPage = (page: SeenResponse, pageUrl: URL): PageLink[] => linksAmong(elementsOf(page), pageUrl);
+
+/** Like `linksOfPage`, for some of a page's elements. They must include its `base`. */
+export function linksAmong(all: readonly PageElement[], pageUrl: URL): PageLink[] {
+  const elements = all.filter(({ isInert }) => !isInert);
   const declared = elements.find(({ name, attributes }) => name === "base" && "href" in attributes)?.attributes.href;
   const base = (resolved(declared ?? "", pageUrl.href) ?? pageUrl).href;
   return elements.flatMap((element) => {
