@@ -12,10 +12,7 @@ import { fetchReceipt } from "./refresh.browser.ts";
 import type { PageSession } from "./session.browser.ts";
 import { explain } from "./view/problem.browser.ts";
 
-export type PageActions = Pick<
-  PageControls,
-  "purge" | "dryRun" | "purgeOpened" | "prepareDrain" | "confirm" | "downloadReceipt"
->;
+export type PageActions = Pick<PageControls, "purge" | "dryRun" | "purgeOpened" | "confirm" | "downloadReceipt">;
 
 export function actionsOf(session: PageSession, refresh: () => Promise<void>): PageActions {
   const { state, dispatch } = session;
@@ -42,7 +39,6 @@ export function actionsOf(session: PageSession, refresh: () => Promise<void>): P
       if (address.url === undefined || opened.purge === "sending") return;
       purge("dialog", address.url.endsWith("?") ? { prefixes: [address.url.slice(0, -1)] } : { urls: [address.url] });
     },
-    prepareDrain: (region) => prepareDrain(session, region),
     downloadReceipt: () => downloadReceipt(session),
   };
 }
@@ -101,15 +97,6 @@ async function dryRun(session: PageSession): Promise<void> {
   const response = await api.call("dryRun", "purges", { ...body, dryRun: true });
   if (response.kind === "value") dispatch({ kind: "dry-run-done", found: response.value });
   else dispatch({ kind: "purge-failed", problem: response.problem });
-}
-
-/** Finds out which routes a drain would end, and then asks for confirmation. */
-async function prepareDrain({ api, dispatch }: PageSession, region: RegionId): Promise<void> {
-  dispatch({ kind: "drain-sent", region });
-  const response = await api.call("region", `regions/${region}`);
-  const unservedRoutes = response.kind === "value" ? response.value.unservedIfDrained : undefined;
-  dispatch({ kind: "drain-done", region });
-  dispatch({ kind: "asked", question: { kind: "drain", region, unservedRoutes } });
 }
 
 async function setDrained(

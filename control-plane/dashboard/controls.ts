@@ -1,7 +1,6 @@
 // The actions available to views. A view receives only the page's state and these controls, and never calls the API
 // itself.
 
-import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { OpenQuestion } from "./questions.ts";
 import type { Choices } from "./site.ts";
 import type { Action, PagedList } from "./state.ts";
@@ -13,8 +12,6 @@ export interface PageControls {
   /** Signs in with a token, or with a link that contains one. */
   signIn(text: string): void;
   signOut(): void;
-  /** Finds out what a drain would end, and shows the question. */
-  prepareDrain(region: RegionId): void;
   /** Does what the question asked about. */
   confirm(question: OpenQuestion): void;
   /** Submits the purge form, unless it is empty. A broad purge is confirmed first. */

@@ -9,13 +9,7 @@ import type { FormBody } from "./purge-form.ts";
 /** An action that waits for confirmation. */
 export type OpenQuestion =
   | { readonly kind: "purge"; readonly source: "form" | "dialog"; readonly body: FormBody }
-  | { readonly kind: "undrain"; readonly region: RegionId }
-  | {
-      readonly kind: "drain";
-      readonly region: RegionId;
-      /** The routes that would have no region left. Absent if the API could not tell. */
-      readonly unservedRoutes?: readonly string[] | undefined;
-    };
+  | { readonly kind: "drain" | "undrain"; readonly region: RegionId };
 
 export interface Wording {
   readonly title: string;
@@ -40,22 +34,18 @@ export function wordingOf(question: OpenQuestion, regions: readonly Region[], lo
       return { title: `Undrain ${question.region}?`, text: "It serves its clients again at once.", yes: "Undrain" };
     case "drain": {
       const others = regions.filter(({ id, drained }) => id !== question.region && !drained);
-      const effect = drainEffect(others, lost, question.unservedRoutes);
+      const effect = drainEffect(others, lost);
       const text = `${effect} The drained region keeps its stored responses, and purges still apply to it.`;
       return { title: `Drain ${question.region}?`, text, yes: "Drain" };
     }
   }
 }
 
-function drainEffect(others: readonly Region[], lost: readonly LostRegion[], unserved?: readonly string[]): string {
-  if (others.length === 0) return "No other region serves clients, so every request for the cache or an origin fails.";
+function drainEffect(others: readonly Region[], lost: readonly LostRegion[]): string {
+  if (others.length === 0) return "No other region is left, so all drains are ignored until you undrain one.";
   if (others.every((region) => healthOf(region, lost) !== "live"))
     return `No region that is left responds (${named(others.map(({ id }) => id))}), so all clients may get errors.`;
-  if (unserved === undefined)
-    return "New requests go to the next nearest region. If a route's residency allows no other region, its clients get errors.";
-  if (unserved.length === 0) return "New requests go to the next nearest region.";
-  const routes = `${unserved.length === 1 ? "route" : "routes"} ${named(unserved)}`;
-  return `Clients of the ${routes} get errors, because residency allows no other region. Other requests go to the next nearest region.`;
+  return "New requests go to the next nearest region, unless their route's residency allows no other.";
 }
 
 function purgeWording({ everything, hosts = [], prefixes = [], soft }: FormBody): Wording {

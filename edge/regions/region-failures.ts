@@ -12,12 +12,6 @@ export type RegionFailure = RefusedRequest & { readonly region?: RegionId };
 export type RegionsReply = ((Content | Referral) & { readonly region: RegionId }) | RegionFailure;
 
 export const REGION_FAILURES = {
-  noRegion: refused(
-    503,
-    "no-region",
-    "No region that may serve this request accepts clients at the moment.",
-    "destination_unavailable",
-  ),
   allLost: refused(
     503,
     "regions-lost",

@@ -1,8 +1,8 @@
 // Geo-routing with failover. A *region* is a part of the world with its own cache, such as weur (western Europe). The
 // *edge* is the Worker that took the client's connection. This file lists the regions that the edge tries, best first.
 //
-// Two kinds of regions are left out, even if the list is then empty and the client gets an error: those outside the
-// route's `residency` (data residency), and those that an operator has drained. The others are sorted by:
+// Regions outside the route's `residency` (data residency) are left out. So are those that an operator has drained,
+// unless the route has no other. The rest are sorted by:
 //
 //   1. Health. Regions that failed recently come last. They stay listed, because all may be wrongly thought unhealthy.
 //   2. The route's `prefer` setting: first the regions that it names for the client's country, then for the continent.
@@ -34,7 +34,7 @@ export interface ChoiceInput {
   readonly config: Pick<Config, "regions">;
   /** The route's first shield. */
   readonly shield?: RegionId | undefined;
-  /** Regions that accept no clients. */
+  /** Regions that an operator has taken out of service. */
   readonly drained: ReadonlySet<RegionId>;
   /** Regions that failed recently (region-health.ts). */
   readonly unhealthy: ReadonlySet<RegionId>;
@@ -45,17 +45,16 @@ export interface ChoiceInput {
   readonly trips?: readonly Trip[] | undefined;
 }
 
-/** The regions to try, best first. Empty if the route's residency and the drained regions leave none. */
+/** The regions to try, best first. */
 export function chooseRegion(input: ChoiceInput): RegionChoice[] {
   const { place, route, drained, unhealthy, trips = tripsByDistance(input) } = input;
   const preferred = preferredRegions(route, place);
-  const choices: RegionChoice[] = [];
-  for (const trip of trips) {
-    const { region, roundTrip, source } = trip;
-    if (drained.has(region) || route.residency?.includes(region) === false) continue;
+  const allowed = trips.filter(({ region }) => route.residency?.includes(region) !== false);
+  const undrained = allowed.filter(({ region }) => !drained.has(region));
+  const choices = (undrained.length > 0 ? undrained : allowed).map(({ region, roundTrip, source }): RegionChoice => {
     const reason = unhealthy.has(region) ? "fallback-unhealthy" : preferred.includes(region) ? "preferred" : "nearest";
-    choices.push({ region, roundTrip, source, reason });
-  }
+    return { region, roundTrip, source, reason };
+  });
   if (preferred.length === 0 && unhealthy.size === 0) return choices;
   const rankOf = (region: RegionId): number =>
     preferred.includes(region) ? preferred.indexOf(region) : preferred.length;

@@ -166,12 +166,11 @@ describe.skipIf(executable === undefined)(`the dashboard's state${reason}`, () =
       await open("Network");
       await page.route("**/drain", lose);
       await button("Drain apac").click();
-      await page.getByText(/^New requests go to the next nearest region\. The drained/).waitFor();
+      await page.getByText(/^New requests go to the next nearest region, unless/).waitFor();
       await button("Drain").click();
       await page.getByRole("alert").getByText("Region apac is drained at present.").waitFor();
       await button("Drain weur").click();
-      await page.getByText(/^No other region serves clients/).waitFor();
-      expect((await call<{ unservedIfDrained: string[] }>("regions/weur")).unservedIfDrained).not.toEqual([]);
+      await page.getByText(/^No other region is left/).waitFor();
       await call("regions/apac/undrain", {});
     });
 

@@ -172,12 +172,9 @@ export interface Explanation {
    * error code, `redirect` or `preflight`.
    */
   readonly edgeAnswer?: { readonly status: number; readonly reason: string; readonly text: string };
-  /** Whether the edge stores copies. Absent if the edge responds by itself, or if no region may serve the request. */
+  /** Whether the edge stores copies. Absent if the edge responds by itself. */
   readonly edge?: EdgeTier;
-  /**
-   * The regions in the order in which they are tried. Empty if residency and drains leave none: the request would get
-   * an error.
-   */
+  /** The regions in the order in which they are tried. */
   readonly regions: readonly ExplainedRegion[];
   /** All other configured regions; absent if there are none. */
   readonly excluded?: readonly ExcludedRegion[];

@@ -14,7 +14,7 @@ export type RegionView = z.output<typeof regionSchema>;
 
 export type HubReport = { readonly state: HubState } | { readonly reason: string };
 
-/** The region `id` of the configuration. `drained` lists the regions that serve no clients. */
+/** The region `id` of the configuration. `drained` lists all drained regions. */
 export function regionView(config: Config, id: RegionId, report: HubReport, drained: readonly RegionId[]): RegionView {
   const info = REGIONS[id];
   const configured = config.regions[id];
@@ -50,14 +50,6 @@ export function regionView(config: Config, id: RegionId, report: HubReport, drai
   };
   return view;
 }
-
-/** The routes that only drained regions may serve, because of their residency: their clients get errors. */
-export const unservedRoutes = ({ routes, regions }: Config, drained: readonly RegionId[]): string[] =>
-  routes
-    .filter(({ residency = Object.keys(regions) as RegionId[] }) =>
-      residency.every((region) => drained.includes(region)),
-    )
-    .map(({ name }) => name);
 
 const ringView = ({ weights, next, before, since }: RingState): RegionView["ring"] => ({
   weights: [...weights],

@@ -54,16 +54,11 @@ export function urlVerdictOf(explanation: ApiExplanation, formatSeconds: (second
 }
 
 function verdictForClient(explanation: ApiExplanation, formatSeconds: (seconds: number) => string): UrlVerdict {
-  const { edgeAnswer: edgeResponse, regions, cause, mode, route, method, key, live, recentCause } = explanation;
+  const { edgeAnswer: edgeResponse, cause, mode, route, method, key, live, recentCause } = explanation;
   if (edgeResponse !== undefined) {
     const { status, text } = edgeResponse;
     return { tone: status < 400 ? "good" : "warn", sentence: `Meridian itself responds with ${status}: ${text}` };
   }
-  if (regions.length === 0)
-    return {
-      tone: "bad",
-      sentence: "Not served: residency and drains exclude every region, so visitors get an error.",
-    };
   if (cause !== undefined) return notCached(cause);
   if (mode === "bypass" || key === undefined)
     return { tone: "warn", sentence: `Never cached: the route ${route} sends such a ${method} to the origin.` };

@@ -4,11 +4,9 @@
 // links, through its launcher (whose address is in `run.json`).
 
 import type { Command } from "commander";
-import type { z } from "zod";
 import { isRegionId, REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { ROUTES } from "../../api/routes.ts";
-import type { regionSchema } from "../../api/schemas.ts";
 import type { RegionStatus } from "../../local/admin.node.ts";
 import { findStateFolder, localRun } from "../../local/installation.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
@@ -161,15 +159,9 @@ async function drain(id: string, action: "drain" | "undrain", command: Command, 
         EXIT.partial,
       );
     }
-    return done(result.value, result.value.drained ? drainedText(id, result.value) : `${id} serves clients again`);
+    const moved = `${id} is drained: its clients go to the next region within about two seconds, unless their route has no other region`;
+    return done(result.value, result.value.drained ? moved : `${id} serves clients again`);
   });
-}
-
-function drainedText(id: string, { unservedRoutes = [] }: z.output<typeof regionSchema>): string {
-  const moved = `${id} is drained: its clients go to the next region within about two seconds`;
-  if (unservedRoutes.length === 0) return moved;
-  return `${moved}
-Warning: clients of ${unservedRoutes.join(", ")} get errors, because no other region may serve these routes. To end that: npx meridian region undrain ${id}`;
 }
 
 async function change(id: string, action: string, options: LocalCommand): Promise<void> {

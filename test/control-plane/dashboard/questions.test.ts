@@ -29,12 +29,10 @@ const region = (id: RegionId, more: Partial<Region> = {}): Region => ({
 });
 
 it.each([
-  [{}, [], /^New requests go to the next nearest region\. The drained/],
-  [{}, ["account"], /^Clients of the route account get errors/],
-  [{}, undefined, /If a route's residency allows no other region/],
-  [{ drained: true }, ["pages"], /^No other region serves clients/],
-  [{ status: "unreachable" }, [], /^No region that is left responds \(enam\)/],
-] as const)("says what a drain ends if the other region is %j and the routes are %j", (other, unservedRoutes, text) => {
+  [{}, /^New requests go to the next nearest region, unless their route's residency allows no other/],
+  [{ drained: true }, /^No other region is left, so all drains are ignored/],
+  [{ status: "unreachable" }, /^No region that is left responds \(enam\)/],
+] as const)("says what a drain does if the other region is %j", (other, text) => {
   const regions = [region("weur"), region("enam", other)];
-  expect(wordingOf({ kind: "drain", region: "weur", unservedRoutes }, regions, []).text).toMatch(text);
+  expect(wordingOf({ kind: "drain", region: "weur" }, regions, []).text).toMatch(text);
 });

@@ -38,7 +38,7 @@ test("every request of a burst is counted, and neither its query nor its client 
 test("a region outside a route's residency learns of no URL, also if no region has responded", () => {
   const failed = recorded(at("/eu/records"), {
     status: 503,
-    code: "no-region",
+    code: "regions-lost",
     answered: { outcome: "error", by: "none" },
   });
   expect(countersOf([failed], "apac").tops).toEqual({});

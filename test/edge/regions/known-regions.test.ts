@@ -5,33 +5,12 @@ import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
-import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { type Admitted, type AdmittedRequest, type Arrival, admit } from "../../../edge/request/admit.ts";
 import { TRIP_MEASURED_MILLIS } from "../../../edge/route/round-trips.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { CallResult, UpstreamResponse } from "../../../edge/tier/tier.ts";
 import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
-
-// Found by the simulator: an edge that knew all regions as drained sent no more requests, and so never learned that
-// the drains had ended.
-test("if all regions are drained, one request at a time checks whether that is still so", () => {
-  const { config } = new ShardWorld(CONFIG);
-  let now = epochMillis(0);
-  const edge = new EdgeIsolate(() => now);
-  const route = config.routes[0] ?? expect.unreachable();
-  const place = { coordinates: { latitude: 50, longitude: 8 }, source: "region" } as const;
-  const regions = () => edge.regions.choicesFor({ config, place, route }).map(({ region }) => region);
-  const all = regions();
-  expect(all.length).toBeGreaterThan(0);
-  edge.regions.learnDrained(all);
-  expect(regions()).toEqual([]);
-  now = epochMillis(EDGE_LIMITS.regionAvoidedMillis + 1);
-  expect(regions()).toEqual(all);
-  expect(regions()).toEqual([]);
-  edge.regions.learnDrained([]);
-  expect(regions()).toEqual(all);
-});
 
 describe("round trips in production", () => {
   const { config } = new ShardWorld({ ...CONFIG, regions: { weur: {}, eeur: {}, enam: {} } });

@@ -118,14 +118,16 @@ describe("failure", () => {
     expect(ids({ unhealthy: new Set(REGION_IDS) })).toEqual(ids({}));
   });
 
-  test("a drained region is never called", () => {
-    expect(ids({ drained: new Set(["weur"]) })).not.toContain("weur");
-    expect(ids({ drained: new Set(REGION_IDS) })).toEqual([]);
+  test("a drained region is not called, even if all others have failed", () => {
+    expect(ids({ drained: new Set(["weur"]), unhealthy: new Set(REGION_IDS) })).not.toContain("weur");
   });
 });
 
-test("a route bound to a region that is drained has no region", () => {
-  expect(ids({ route: { residency: ["weur"], prefer: {} }, drained: new Set(["weur"]) })).toEqual([]);
+test("a route ignores drains that leave it no region, and keeps its residency", () => {
+  const route = { residency: ["weur", "eeur"] as RegionId[], prefer: {} };
+  expect(ids({ route, drained: new Set(["weur"]) })).toEqual(["eeur"]);
+  expect(ids({ route, drained: new Set(["weur", "eeur"]) })).toEqual(["weur", "eeur"]);
+  expect(ids({ drained: new Set(REGION_IDS) })).toEqual(ids({}));
 });
 
 test("a region's configured place is used, not that of its hint", () => {
@@ -153,16 +155,16 @@ describe("for any input", () => {
     unhealthy: regionSet,
   });
 
-  test("the list has each allowed, undrained region once and no others, with the unhealthy last", async () => {
+  test("the list has each allowed region once, drained ones only if no other is left, and the unhealthy last", async () => {
     await fc.assert(
       fc.property(input, (generated) => {
         const { route, config, drained, unhealthy } = generated as unknown as ChoiceInput;
         const listed = ids(generated as unknown as ChoiceInput);
         const allowed = REGION_IDS.filter(
-          (region) =>
-            config.regions[region] !== undefined && !drained.has(region) && (route.residency?.includes(region) ?? true),
+          (region) => config.regions[region] !== undefined && (route.residency?.includes(region) ?? true),
         );
-        expect([...listed].sort()).toEqual([...allowed].sort());
+        const undrained = allowed.filter((region) => !drained.has(region));
+        expect(listed.toSorted()).toEqual((undrained.length > 0 ? undrained : allowed).toSorted());
         const firstUnhealthy = listed.findIndex((region) => unhealthy.has(region));
         if (firstUnhealthy >= 0) {
           for (const region of listed.slice(firstUnhealthy)) expect(unhealthy.has(region)).toBe(true);

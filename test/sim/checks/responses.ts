@@ -45,7 +45,6 @@ const ROLLOUT_MILLIS = LIMITS.versionHeldMillis + 1_000;
 const TRAVEL_MILLIS = 3_000;
 
 const NO_SHARD = [
-  "no-region",
   "regions-lost",
   "region-broke-off",
   "too-late",

@@ -3,7 +3,6 @@
 import { expect, test } from "vitest";
 import type { Explanation } from "../../../../config/runtime/explain/explanation.ts";
 import { kilometres, millis } from "../../../../config/runtime/units.ts";
-import { validate } from "../../../../config/schema/validate.ts";
 import { Deployment } from "../deployment.ts";
 
 // biome-ignore lint/suspicious/noExplicitAny: answers are checked against their schemas in openapi.test.ts.
@@ -29,10 +28,7 @@ test("regions are shown as they are: up, joining or unreachable, and drained or 
   });
   expect(body.regions[2]).toMatchObject({ reason: "its hub cannot be reached" });
   expect(body.regions[2]).not.toHaveProperty("hub");
-  expect(await bodyOf(await world.request("/v1/regions/weur", { as: "read" }))).toEqual({
-    ...body.regions[1],
-    unservedIfDrained: [],
-  });
+  expect(await bodyOf(await world.request("/v1/regions/weur", { as: "read" }))).toEqual(body.regions[1]);
 });
 
 test("a silent hub does not delay the others", async () => {
@@ -51,31 +47,6 @@ test("a region can be drained and undrained, even if its hub is down", async () 
   expect(world.hub("weur").drained).toEqual(["apac"]);
   const back = await world.request("/v1/regions/apac/undrain", { as: "regions", method: "POST" });
   expect(await bodyOf(back)).toMatchObject({ id: "apac", drained: false });
-});
-
-test("a drain names the routes that no other region may serve, by the configuration in use", async () => {
-  const settingsWith = (name: string) => ({
-    origins: { shop: { url: "http://127.0.0.1:8799" } },
-    routes: [
-      { name, match: { paths: ["/eu/*"] }, origin: "shop", residency: ["weur"] },
-      { name: "all", origin: "shop" },
-    ],
-  });
-  const deployed = validate({ ...settingsWith("deployed"), regions: { enam: {}, weur: {}, apac: {} } });
-  if (deployed.kind === "invalid") throw new Error(JSON.stringify(deployed.errors));
-  const world = await Deployment.start({ config: deployed.config, writtenConfig: deployed.config });
-  const drain = async (region: string) =>
-    (await bodyOf(await world.request(`/v1/regions/${region}/drain`, { as: "regions", method: "POST" })))
-      .unservedRoutes;
-  // A version cannot change a residency, so the route's name shows which configuration is used.
-  const body = JSON.stringify({ ...settingsWith("eu"), canary: "none" });
-  const headers = { "content-type": "application/json" };
-  expect((await world.request("/v1/config/versions", { as: "config", method: "POST", body, headers })).status).toBe(
-    202,
-  );
-  expect(await drain("enam")).toBeUndefined();
-  expect(await drain("weur")).toEqual(["eu"]);
-  expect(await drain("apac")).toEqual(["eu", "all"]);
 });
 
 test("health describes the own region's hub, and queries it at most once a second", async () => {

@@ -33,7 +33,6 @@ test.each<[string, object, RegExp]>([
   ["a login", { mode: "bypass", cause: "bypass-cookie" }, /^Not cached: requests have a login/],
   ["a route that bypasses", { mode: "bypass" }, /^Never cached: the route images sends such a GET/],
   ["a redirect", { edgeAnswer: { status: 301, reason: "redirect", text: "Redirects to /b" } }, /301: Redirects to \/b/],
-  ["no region", { regions: [] }, /^Not served/],
   ["a CDN that says nothing of its store", { live: undefined }, /^The route images caches it if/],
 ])("%s", (_, change, sentence) => {
   expect(urlVerdictOf({ ...CACHED, ...change }, (seconds) => `${seconds} s`).sentence).toMatch(sentence);
