@@ -51,15 +51,18 @@ test("a name that becomes frequent later gets into a full list", () => {
   expect(mostFrequent(tops.urls ?? {})[0]?.[0]).toBe("/new");
 });
 
-test("a cause that becomes frequent later is the main one of a name that has missed for many causes before", () => {
+test.each([
+  ["routes", TOP_CAUSES.ofRoute],
+  ["urls", TOP_CAUSES.ofOthers],
+] as const)("in %s, a late cause shows its own count, and the rarest of too many count as `other`", (list, max) => {
   const tops: Tops = {};
-  const miss = (cause: string) => addTop(tops, "routes", "pages", once(cause), 8);
-  for (let cause = 0; cause < 3 * TOP_CAUSES; cause += 1) miss(`cause-${cause}`);
+  const miss = (cause: string) => addTop(tops, list, "pages", once(cause), 8);
+  for (let cause = 0; cause < 3 * max; cause += 1) miss(`cause-${cause}`);
   for (let request = 0; request < 10; request += 1) for (const cause of ["cookie", `rare-${request}`]) miss(cause);
-  const causes = Object.entries(tops.routes?.pages?.causes ?? {});
-  expect(causes).toHaveLength(TOP_CAUSES);
-  expect(causes.sort(([, a], [, b]) => b - a)[0]?.[0]).toBe("cookie");
-  expect(causes.reduce((sum, [, count]) => sum + count, 0)).toBe(3 * TOP_CAUSES + 20);
+  const { cookie, other, ...rare } = tops[list]?.pages?.causes ?? {};
+  expect(cookie).toBe(10);
+  expect(Object.values(rare)).toEqual(Array(max - 2).fill(1));
+  expect(other).toBe(3 * max + 10 - (max - 2));
 });
 
 test("a name is short and in ASCII, so that it fits into a header", () => {
