@@ -21,8 +21,8 @@ export function causeOf(
   // If the origin shield got no response either, the shield's member says why.
   const member = (detailOf(own) === "shield-error" && members.at(-2)) || own;
   const detail = detailOf(member);
-  // After a 5xx, the user should look at the origin's error, whatever the response says about caching.
-  if ((detail !== undefined || outcome === "bypass") && /;fwd-status=5\d\d/.test(member)) return "origin-error";
+  // After a 5xx or a 429, the user should look at the origin's error, whatever the response says about caching.
+  if ((detail !== undefined || outcome === "bypass") && /;fwd-status=(?:5\d\d|429)/.test(member)) return "origin-error";
   // The first request for a URL is a scout: it goes to the origin as the visitor sent it, to see whether the response
   // is cacheable. It counts as `new` or `query`, because the advice for those causes applies.
   const isNew = detail === "scout" && member.includes(";fwd=uri-miss");

@@ -21,7 +21,7 @@ const PATTERNS = {
   /** Tests that only compute, and for long: the simulator, the script on virtual time, and the largest properties. */
   proof: [
     "test/sim/{simulate,mutants,exhaustive,gossip-scale,idle,quiet-hubs}.test.ts",
-    "test/cost/{aliased-writes,applied-commands,applied-first-requests,applied-password,builds,canary,canary-verdicts,changed-keys,conditions,counts,current,deployed-residency,earlier-rows,fallback,figures,frequent-edits,hanging-origins,images,issuer-outage,kerberos,large-region,late-crowds,mechanisms,origin-alerts,origin-figures,overloaded-origin,page-gate,past-requests,popular-pages,quiet-hubs,quiet-site,replicas,round-trips,shop-hook,slow-objects,slow-requests,strangers,strict-ranges,tail,tail-at-edges,telemetry,warming,watched-site,ways,ways-out}.test.ts",
+    "test/cost/{aliased-writes,applied-commands,applied-first-requests,applied-password,builds,canary,canary-verdicts,changed-keys,conditions,counts,current,deployed-residency,earlier-rows,fallback,figures,frequent-edits,hanging-origins,images,issuer-outage,kerberos,large-region,late-crowds,mechanisms,miss-causes,origin-alerts,origin-figures,overloaded-origin,page-gate,past-requests,popular-pages,quiet-hubs,quiet-site,replicas,round-trips,shop-hook,slow-objects,slow-requests,strangers,strict-ranges,tail,tail-at-edges,telemetry,warming,watched-site,ways,ways-out}.test.ts",
     "test/{bench/log/{log,wait},bench/pages/pages,differential/checks,fuzz/fuzz,manual/promises}.test.ts",
     "test/edge/{advice/closed-loop,observe/many-hosts,serve/frameworks,shard/fetch/selection,sharing/{learn,visitors}}.test.ts",
     "test/origin/admission/generated-origins.test.ts",
