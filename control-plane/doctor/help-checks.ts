@@ -4,7 +4,7 @@
 
 import { originPlace, regionsOf } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
-import { detourFrom, RECIPE, whyNoSharedPages } from "../site/limits-of-help.ts";
+import { detourFrom, whyNoSharedPages } from "../site/limits-of-help.ts";
 import { htmlOf, pathAndQuery } from "../site/response.ts";
 import { type CheckResult, warning } from "./check-result.ts";
 import { hasHits } from "./site/misses.ts";
@@ -27,12 +27,12 @@ export function checkSharedPages(info: SiteInfo): CheckResult[] {
     ({ plan, direct }) => plan.route.mode === "cache" && direct[0].some((one) => htmlOf(one) !== ""),
   );
   if (pages.some(hasHits)) return [];
-  const reason = whyNoSharedPages(
+  const why = whyNoSharedPages(
     pages.flatMap(({ url, plan: { route }, direct: [visits] }) =>
       visits
         .slice(0, 1)
         .map((response) => ({ path: pathAndQuery(url), response, cookies: [...response.cookies.keys()], route })),
     ),
   );
-  return reason === undefined ? [] : [warning("site pages", `no setting gives the pages hits: ${reason}`, RECIPE)];
+  return why ? [warning("site pages", `no setting gives the pages hits: ${why.reason}`, why.advice)] : [];
 }

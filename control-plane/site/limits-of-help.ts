@@ -4,6 +4,8 @@
 import { roundTrip } from "../../config/runtime/geo/distance.ts";
 import { type Coordinates, REGION_IDS, REGIONS, type RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import { hasFormToken } from "../../edge/advice/form-token.ts";
+import { RECIPE_PAGE } from "../../edge/advice/withheld.ts";
 import { targetsOf } from "../../edge/http/stored-response.ts";
 import { selectDirectives } from "../../edge/http/targeted.ts";
 import { hasUnsharedName } from "../../edge/http/unshared-paths.ts";
@@ -18,16 +20,21 @@ export interface GuestsPage {
   readonly route: Route;
 }
 
-/** The advice for an application whose pages guests cannot share. */
-export const RECIPE =
-  "For a shop or another program that you cannot edit, follow docs/reference/own-code.md#cache-a-program-that-you-cannot-edit";
-
-/** Why guests can share neither the first page nor most others, as a clause; undefined if they can. */
-export function whyNoSharedPages(seen: readonly GuestsPage[]): string | undefined {
-  const reasons = seen
-    .filter(({ path, response }) => response.status === 200 && htmlOf(response) !== "" && !hasUnsharedName(path))
-    .map(whyUnshared);
-  return reasons.filter(Boolean).length > reasons.length / 2 ? reasons[0] : undefined;
+/** Why guests can share neither the first page nor most others, as a clause, and what to do. Undefined if they can. */
+export function whyNoSharedPages(
+  seen: readonly GuestsPage[],
+): { readonly reason: string; readonly advice: string } | undefined {
+  const pages = seen.filter(
+    ({ path, response }) => response.status === 200 && htmlOf(response) !== "" && !hasUnsharedName(path),
+  );
+  const areMost = (some: readonly unknown[]): boolean => some.length > pages.length / 2;
+  const reason = pages[0] && whyUnshared(pages[0]);
+  if (reason === undefined || !areMost(pages.filter(whyUnshared))) return undefined;
+  // The recipe skips pages with a token.
+  const advice = areMost(pages.filter(({ response, route }) => hasFormToken(htmlOf(response), route)))
+    ? "Leave the pages uncached, because they have a form's token, which visitors must not share"
+    : `For a shop or another program that you cannot edit, follow ${RECIPE_PAGE}`;
+  return { reason, advice };
 }
 
 function whyUnshared({ response, cookies, route }: GuestsPage): string | undefined {
