@@ -1,5 +1,5 @@
 // Who races on which site. The static site's routes come from the real `init` and from the guide.
-// Invariant: nginx gets the TTLs that Meridian's own code derives from the recipe.
+// Invariant: nginx gets the recipe's levers: the TTLs that Meridian's own code derives from it, and its prefetch.
 
 import type { Placement } from "../local-run.node.ts";
 import { afterInit } from "../pages/after-init.node.ts";
@@ -14,10 +14,7 @@ import {
   threeTiers,
   twoTiers,
 } from "./contestants.node.ts";
-import { APPLICATION, FILE_SERVER } from "./site.node.ts";
-
-/** The contestant with which all others are compared. */
-export const RIVAL = "nginx, three tiers";
+import { APPLICATION, FILE_SERVER, type OriginKind } from "./site.node.ts";
 
 /** What the contestants need to start. */
 export interface Venue {
@@ -26,53 +23,78 @@ export interface Venue {
   readonly placement: Placement;
 }
 
+/** One row of the race. */
+export interface Entrant {
+  start(venue: Venue): Promise<Contestant>;
+  /** Whether it must cache this URL. If it does not, the race is void. */
+  shouldCache(path: string): boolean;
+  /** Its owner prefetches every page after the build. */
+  readonly prefetches?: true;
+}
+
 export interface LineUp {
   readonly description: string;
   /** Without one, pages have the generated site's usual files. */
   readonly layout?: Layout;
-  /** By the names of their rows. */
-  readonly starters: Readonly<Record<string, (venue: Venue) => Promise<Contestant>>>;
+  /** By the names of their rows. Every row is compared with those whose name begins with "nginx". */
+  readonly entrants: Readonly<Record<string, Entrant>>;
 }
+
+const everything = (): boolean => true;
+
+const withoutCdn = (site: OriginKind): Entrant => ({
+  start: ({ colos }) => startWithoutCdn(site, colos),
+  shouldCache: () => false,
+});
 
 function application(settings: Partial<Routes[number]>): LineUp {
   const routes = [{ name: "all", origin: "site", ...settings }];
+  const caching = (start: Entrant["start"]): Entrant => ({ start, shouldCache: everything });
   return {
     description: `The origin gives the TTLs, and Meridian's route sets ${JSON.stringify(settings)}.`,
-    starters: {
-      "Meridian, by the door": ({ placement }) => startMeridian(APPLICATION, "door", routes, placement),
-      "Meridian, straight": ({ placement }) => startMeridian(APPLICATION, "edge", routes, placement),
-      "nginx, two tiers": ({ nginx, colos }) => startNginxTiers(APPLICATION, nginx, twoTiers, colos),
-      [RIVAL]: ({ nginx, colos }) => startNginxTiers(APPLICATION, nginx, threeTiers, colos),
-      "no CDN": ({ colos }) => startWithoutCdn(APPLICATION, colos),
+    entrants: {
+      "no CDN": withoutCdn(APPLICATION),
+      "Meridian, by the door": caching(({ placement }) => startMeridian(APPLICATION, "door", routes, placement)),
+      "Meridian, straight": caching(({ placement }) => startMeridian(APPLICATION, "edge", routes, placement)),
+      "nginx, two tiers": caching(({ nginx, colos }) => startNginxTiers(APPLICATION, nginx, twoTiers, colos)),
+      "nginx, three tiers": caching(({ nginx, colos }) => startNginxTiers(APPLICATION, nginx, threeTiers, colos)),
     },
   };
 }
 
 async function staticSite(): Promise<LineUp> {
   const kind = SITE_KINDS.static;
-  const flags = ["--cache-pages", "--cache-longer"];
   const plain = await afterInit({ kind, flags: [] });
-  const yeses = await afterInit({ kind, flags });
-  const recipe = await afterInit({ kind, flags, edit: withStaticRecipe });
+  const recipe = await afterInit({ kind, flags: ["--cache-pages", "--cache-longer"], edit: withStaticRecipe });
   const secondsOf = (target: string): number => recipe.site.lifetimeOf({ method: "GET", target }) ?? 0;
   const ttls = { pageSeconds: secondsOf("/posts/0"), fileSeconds: secondsOf("/static/0.css") };
+  const tiers: Entrant = {
+    start: ({ nginx, colos }) => startNginxTiers(FILE_SERVER, nginx, threeTiers, colos, ttls),
+    shouldCache: everything,
+  };
   return {
     description: `A static site. The recipe and nginx cache pages for ${ttls.pageSeconds} s, and files for ${ttls.fileSeconds} s.`,
     layout: kind,
-    starters: {
-      "init without a yes": ({ placement }) => startMeridian(FILE_SERVER, "door", plain.routes, placement),
-      "init with two yeses": ({ placement }) => startMeridian(FILE_SERVER, "door", yeses.routes, placement),
-      "the recipe": ({ placement }) => startMeridian(FILE_SERVER, "door", recipe.routes, placement),
-      "the recipe, straight": ({ placement }) => startMeridian(FILE_SERVER, "edge", recipe.routes, placement),
-      [RIVAL]: ({ nginx, colos }) => startNginxTiers(FILE_SERVER, nginx, threeTiers, colos, ttls),
-      "no CDN": ({ colos }) => startWithoutCdn(FILE_SERVER, colos),
+    entrants: {
+      "no CDN": withoutCdn(FILE_SERVER),
+      "init without a yes": {
+        start: ({ placement }) => startMeridian(FILE_SERVER, "door", plain.routes, placement),
+        shouldCache: (target) => plain.site.lifetimeOf({ method: "GET", target }) !== undefined,
+      },
+      "the recipe": {
+        start: ({ placement }) => startMeridian(FILE_SERVER, "door", recipe.routes, placement),
+        shouldCache: everything,
+        prefetches: true,
+      },
+      "nginx, three tiers": tiers,
+      "nginx with the prefetch": { ...tiers, prefetches: true },
     },
   };
 }
 
 /** By the names for `--settings`. */
 export const LINE_UPS: Readonly<Record<string, () => LineUp | Promise<LineUp>>> = {
+  static: staticSite,
   default: () => application({}),
   fast: () => application({ sameForAll: true, warmRegions: "all" }),
-  static: staticSite,
 };
