@@ -90,6 +90,7 @@ describe("the recipe for a static site", () => {
       expect([sameForAll, warmRegions, ttl.pageSeconds]).toEqual([undefined, "files", DAY]);
       // A page with a stale window is not copied to other regions.
       expect(ttl.pageStaleSeconds).toBeUndefined();
+      expect([routeAfter(path).edgeLeaseSeconds, routeAfter("/a.css").edgeLeaseSeconds]).toEqual([60, 60]);
       expect(key).toEqual(routeBefore(path).key);
     }
     expect(routeAfter("/admin").mode).toBe(routeBefore("/admin").mode);
