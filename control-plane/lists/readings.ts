@@ -1,121 +1,52 @@
-// Finds the readings, or possible interpretations, of a list's item. A comma can be part of a URL or end it, and a
-// zero-width space may have been pasted by accident. So a purge takes every reading: one too many costs a fetch, but
-// one too few leaves an old page behind a receipt that says `complete`.
+// Lists what a written URL may stand for, where its end or its spelling is unclear. A purge takes every reading: one too
+// many costs a fetch, and one too few leaves an old page. The likeliest reading comes first, and only that one is
+// requested by a prefetch.
 
-import type { Item } from "./items.ts";
+import { LIMITS } from "../../config/limits.ts";
 
-/** The possible interpretations of one entry in a purge list, the likeliest first. */
-export type Readings = readonly [string, ...string[]];
+/** A `cell` ends where its format says. An `argument` or a `line` may be a table's whole row. */
+export type Bounds = "cell" | "argument" | "line";
 
-/**
- * Matches zero-width characters that were pasted by accident. Joiners are excluded, since Persian and emoji need them.
- */
-const ACCIDENTAL = /[^\P{Cf}\u200c\u200d]/gu;
-const INVISIBLE = /\p{Cf}/gu;
-/** Matches a URL without ambiguous characters, as most are. */
-const ORDINARY = /^[\w\-.~%/:?=+@]*[\w/=]$/;
+/** Where a URL may end before its text does. `xargs` may pass a row such as `URL,123` as one argument. */
+const EARLY_ENDS = { cell: [/\s/], argument: [/\s/, /(?<=^[^{[]*)[,;|](?=\d)/], line: [/\s/, /,/, /;/, /\|/] };
+const FURTHER_ITEM = /[,;|](?=https?:\/\/)|(?<![\s,;|])[\s,;|]+(?=\/[^\s/])/i;
+/** The characters of Windows-1252 for the bytes 0x80 to 0x9f. */
+const HIGH_BYTES = "€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ";
+const MOJIBAKE = new RegExp(`[Â-ô][\xa0-\xbf${HIGH_BYTES}]+`, "g");
 
-/** The possible interpretations of a URL or a path. */
-export function urlReadings({ kind, text, rivals = [], isDelimited = false }: Item): Readings {
-  const others = kind === "url" ? [...rivals, ...joinedUrls(text)] : rivals;
-  if (others.length === 0 && ORDINARY.test(text)) return [text];
-  // A prefix from a cell, argument or JSON string is never cut at a separator: a shorter one would purge more.
-  const separators = !isDelimited ? [/\s/, /,/, /;/, /\|/] : kind === "url" ? [/\s/] : [];
-  const likeliest = isDelimited ? text : withoutNote(text);
-  return distinct([likeliest, text, ...others].flatMap((one) => beginningsOf(one, separators)).flatMap(spellings));
+/** Scheme, host and port of a whole URL; undefined for other text. */
+export const siteOf = (text: string): string | undefined => /^https?:\/\/[^/?#\s,;|]+/i.exec(text)?.[0].toLowerCase();
+
+/** The readings of a URL or prefix. A prefix in a cell or an argument is never shortened, since it would cover more. */
+export function readingsOf(url: string, kind: "url" | "prefix", bounds: Bounds): string[] {
+  const isPlain = /^[\w\-.~%/:?=+@]*[\w/=]$/.test(url) && url.lastIndexOf("://") <= "https".length;
+  if (isPlain || url.length > LIMITS.urlCharacters) return [url];
+  const ends = kind === "url" || bounds === "line" ? EARLY_ENDS[bounds] : [];
+  const steps: ((text: string) => string[])[] = [
+    (text) => [text, ...(kind === "url" ? furtherItems(text) : [])],
+    (text) => [text, ...ends.map((end) => text.split(end, 1)[0] as string)],
+    // A row's empty cells, or a sentence's punctuation.
+    (text) => [bounds === "line" ? text.replace(/(?<![,;|])[,;|]+$/, "") : text, text],
+    (text) => [text, text.replace(/[.!:"'’”»…,;]{1,3}$/, "")],
+    // Copying adds invisible characters and HTML's escapes. Some scripts need the joiners.
+    (text) => [text.replace(/[^\P{Cf}\u200c\u200d]/gu, "").replaceAll("&amp;", "&"), text],
+    (text) => [text, text.normalize("NFC"), text.replace(/\p{Cf}/gu, ""), text.replace(MOJIBAKE, percentEncoded)],
+    (text) => [text.split("#", 1)[0] as string, text.replaceAll("#", "%23")],
+    (text) => [text.replace(/\s/g, encodeURIComponent)],
+  ];
+  return steps.reduce((texts, step) => [...new Set(texts.flatMap(step))], [url]);
 }
 
-/** Splits URLs that have run together, such as `https://a.com/xhttps://a.com/y`. Empty if `text` has just one. */
-export function joinedUrls(text: string): readonly string[] {
-  const parts = text.split(/(?<=[\p{L}\d/_.)-])(?=https?:\/\/)/iu);
-  return parts.length > 1 ? parts : [];
+/** The parts of a text that may be several items, joined by a separator or by a lost line end. */
+function furtherItems(url: string): string[] {
+  const site = siteOf(url) ?? "";
+  const parts = [...url.split(FURTHER_ITEM), ...(site === "" ? [] : url.split(site).slice(1))];
+  return parts.map((part) => (part.startsWith("/") ? site + part : part));
 }
 
-/**
- * Strips trailing words or columns of numbers from a URL. Text that ends in a file extension stays whole, since file
- * names may have spaces.
- */
-function withoutNote(text: string): string {
-  if (/^\S+ .*\.[a-z]\w{1,4}$/i.test(text)) return text;
-  const word = text.split(/\s/, 1)[0] ?? "";
-  const separator = word.search(/[,;|]/);
-  // A separator probably belongs to the URL if it is between digits, directly before `_`, or followed later by a slash
-  // or a query.
-  if (separator < 0 || /^\d.\d|^.._|^..[^/?]*[/?]/.test(word.slice(separator - 1))) return word;
-  return word !== text || /[,;|]\d[\d.%]{0,20}$/.test(word) ? word.slice(0, separator) : word;
-}
-
-/**
- * Lists the URLs that `text` may stand for: the whole text, and versions cut off at a separator or trailing
- * punctuation.
- */
-function beginningsOf(text: string, separators: readonly RegExp[]): string[] {
-  const whole = withoutEnd(text, /[\s,;|\p{Cf}]/u);
-  const cuts = separators.map((separator) => withoutEnd(whole.split(separator, 1)[0] ?? "", /[,;|]/));
-  return [...new Set([...[whole, ...cuts].flatMap(withoutPunctuation), text.trim()])];
-}
-
-/** Splits a text into tags or hosts, each with its possible interpretations. */
-export function nameReadings(text: string): Readings[] {
-  const names = text.replace(INVISIBLE, "").split(/[\s,]+/);
-  return names.flatMap((name): Readings[] => {
-    // An IPv6 address keeps its brackets.
-    if (/^\[[\da-f]*:[\da-f:.]+\]$/i.test(name)) return [[name]];
-    const parts = name.split(/[;|]/).map((part) => part.replace(/^["'`“‘„«[]+|["'`”’“»\]]+$/g, ""));
-    const bare = parts.filter((part) => part !== "");
-    return bare.map((part) => distinct([part, name, withoutEnd(name, /[;|]/)]));
-  });
-}
-
-/** The URLs that pasted text may stand for, allowing for invisible characters, `&amp;`, wrong encodings and `#`. */
-function spellings(text: string): string[] {
-  const visible = [text.replace(ACCIDENTAL, ""), text.replace(INVISIBLE, ""), text];
-  const unescaped = [...new Set(visible)].flatMap((one) => [one.replaceAll("&amp;", "&"), one]);
-  // Adds the composed form (NFC), since macOS writes accents in file names as separate characters.
-  const letters = [...new Set(unescaped)].flatMap((one) => [decodedAgain(one) ?? one, one, one.normalize("NFC")]);
-  // A `#` may begin a fragment, which is dropped, or be part of a file's name, and is then escaped.
-  const sent = [...new Set(letters)].flatMap((one) => [one.split("#", 1)[0] as string, one.replaceAll("#", "%23")]);
-  return [...new Set(sent.map((one) => one.replace(/\s/g, encodeURIComponent)))];
-}
-
-/** The text, and its forms without up to three trailing punctuation marks. */
-function withoutPunctuation(text: string): string[] {
-  const forms = [text];
-  for (let last = text; forms.length <= 3 && endsInPunctuation(last); forms.push(last)) last = last.slice(0, -1);
-  return forms;
-}
-
-const endsInPunctuation = (text: string): boolean =>
-  /[.!:"'`”’»>…]$/.test(text) || isUnopened(text, "(", ")") || isUnopened(text, "[", "]");
-
-const isUnopened = (text: string, opener: string, closer: string): boolean =>
-  text.endsWith(closer) && text.split(closer).length > text.split(opener).length;
-
-/** The characters that Windows-1252 has for the bytes from 0x80 on, where it differs from Latin-1. */
-const WINDOWS_1252 = "€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ";
-
-/** Repairs UTF-8 that a spreadsheet decoded as Windows-1252: `cafÃ©` becomes `café`. Undefined for other text. */
-function decodedAgain(text: string): string | undefined {
-  if (!/[Â-ô]/.test(text)) return undefined;
-  const escaped = text.replaceAll("%", "%25").replace(/[^\0-\x7f]/g, (character) => {
-    const index = WINDOWS_1252.indexOf(character);
-    const byte = index < 0 ? character.charCodeAt(0) : 0x80 + index;
-    return byte > 0xff ? "%" : `%${byte.toString(16)}`;
-  });
-  try {
-    return decodeURIComponent(escaped);
-  } catch {
-    // These bytes are not UTF-8, so the text is what it seems.
-    return undefined;
-  }
-}
-
-function withoutEnd(text: string, character: RegExp): string {
-  let end = text.length;
-  while (end > 0 && character.test(text[end - 1] as string)) end -= 1;
-  return text.slice(0, end);
-}
-
-function distinct([first = "", ...rest]: readonly string[]): Readings {
-  return [first, ...new Set(rest.filter((other) => other !== first))];
+/** Repairs UTF-8 that a spreadsheet decoded as Windows-1252: `Ã©` becomes `%c3%a9`. */
+function percentEncoded(mojibake: string): string {
+  const byteOf = (one: string): number =>
+    HIGH_BYTES.includes(one) ? 0x80 + HIGH_BYTES.indexOf(one) : one.charCodeAt(0);
+  return [...mojibake].map((one) => `%${byteOf(one).toString(16)}`).join("");
 }

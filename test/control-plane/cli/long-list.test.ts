@@ -113,7 +113,7 @@ test("a dry run adds up its batches", async () => {
 test.each([
   ["its last line is no scope", `${URLS.join("\n")}\nnews`, "standard input, line 6001 "],
   ["it is not UTF-8", Buffer.from("https://h/a\r\nhttps://h/café", "latin1"), "standard input, line 2 "],
-  ["it is empty", "URL\n\n", "the list is empty"],
+  ["it is empty", "# nothing today\n\n", "the list is empty"],
 ])("nothing is sent if %s", async (_why, input, message) => {
   const run = await purge((request) => receipt(request), input);
   expect([run.exit, run.err, api.requests]).toEqual([2, expect.stringContaining(message), []]);
@@ -127,27 +127,36 @@ const limited = (request: ApiRequest) => {
   return errors.length > 0 ? problemReply("host-not-allowed", "outside", errors) : receipt(request);
 };
 
-test("a limited token purges a table's own URLs, and the command names the other hosts that it left out", async () => {
-  const run = await purge(limited, "url,referrer\nhttps://h/a,https://search.test/\nhttps://h/b,https://h/c", "--json");
-  expect(urlsOf(api.requests.at(-1) as ApiRequest)).toEqual(["https://h/a", "https://h/b", "https://h/c"]);
-  const warning = expect.stringMatching(/line 2 \("https:..search.test."\): it is not purged/);
-  expect([run.exit, run.err, JSON.parse(run.out).state]).toEqual([0, warning, RECEIPT.state]);
-});
+const REFERRED = "url,referrer\nhttps://h/a,https://search.test/\nhttps://h/b,https://h/c";
 
-test("referrers from many hosts in a later batch cost one repetition, under new keys", async () => {
-  const rows = URLS.map((url, index) => `${url},${index < 3_000 ? "" : `https://site-${index}.test/`}`);
-  const run = await purge(limited, `url,referrer\n${rows.join("\n")}`, "--idempotency-key", "k");
-  expect([run.exit, keysSent()]).toEqual([0, ["k.1", "k.2", "k+.1", "k+.2", "k+.3"]]);
-  expect(api.requests.slice(2).flatMap(urlsOf)).toEqual(URLS);
-});
-
-test("a table's own URL that the token may not purge fails the command", async () => {
-  const run = await purge(limited, "url,referrer\nhttps://other.test/a,https://search.test/");
+test("another site's URL that the token may not purge fails the command, which names its cell and --column", async () => {
+  const run = await purge(limited, REFERRED);
   expect([run.exit, api.requests.length]).toEqual([1, 1]);
+  expect(run.err).toMatch(/line 2, column "referrer" of the list: https:..search.test.\n.* --column/);
 });
 
-test("a list's warnings go to standard error, so the receipt stays as it was signed", async () => {
-  const run = await purge(() => ({ status: 200, body: RECEIPT }), "url,image\nhttps://h/a,img/a.jpg", "--json");
+test("--column purges only that column", async () => {
+  const run = await purge(limited, REFERRED, "--column", "URL");
+  expect([run.exit, api.requests.map(urlsOf)]).toEqual([0, [["https://h/a", "https://h/b"]]]);
+});
+
+test("--column without a list is a usage error", async () => {
+  const words = ["purge", "https://h/a", "--column", "1", "--api", await api.start(limited), "--token", "secret"];
+  expect(await runCommand(register, words)).toMatchObject({ exit: 2, err: expect.stringContaining("needs --file") });
+});
+
+test("each wrong cell has an error of its own, and nothing is sent", async () => {
+  const run = await purge(limited, `${REFERRED}\nTBD,#REF!`);
+  expect([run.exit, api.requests]).toEqual([2, []]);
+  expect(run.err.trim().split("\n")).toEqual([
+    expect.stringMatching(/^error: standard input, line 4, column "url" \("TBD"\): /),
+    expect.stringMatching(/^error: standard input, line 4, column "referrer" \("#REF!"\): /),
+    expect.stringContaining("--column"),
+  ]);
+});
+
+test("a list's notes go to standard error, so the receipt stays as it was signed", async () => {
+  const run = await purge(() => ({ status: 200, body: RECEIPT }), "URL\nhttps://h/a", "--json");
   expect([run.exit, JSON.parse(run.out)]).toEqual([0, RECEIPT]);
-  expect(run.err).toMatch(/^warning: standard input, line 2, column "image"/);
+  expect(run.err.trim()).toBe('note: standard input, line 1 ("URL"): skipped as the heading');
 });

@@ -7,8 +7,8 @@ import {
   bodyOf,
   EMPTY_FORM,
   fieldErrors,
+  listNotes,
   listProblem,
-  listWarnings,
   outcomeOf,
   type PurgeForm,
   pathsNote,
@@ -121,6 +121,16 @@ describe("errors", () => {
     expect(listProblem({ ...filled, kind: "everything" })).toBeUndefined();
   });
 
+  it("are one for each wrong cell of each field", () => {
+    const filled = form({ text: { ...text, urls: "Page\tImage\n/a\thttps://a/1\nTBD\tTBD", tags: "a\tTea" } });
+    expect(fieldErrors(filled, listProblem(filled) ?? expect.unreachable())).toMatchObject([
+      { field: "urls", line: 2, detail: expect.stringMatching(/^"\/a" in column "Page": no site is known/) },
+      { field: "urls", line: 3, detail: expect.stringMatching(/^"TBD" in column "Page": /) },
+      { field: "urls", line: 3, detail: expect.stringMatching(/^"TBD" in column "Image": /) },
+      { field: "tags", line: 1, detail: expect.stringContaining("a table's row") },
+    ]);
+  });
+
   it("belong to their field or else to the form, and none is lost", () => {
     const found = fieldErrors(EMPTY_FORM, errorsAt("/tags", "/reason", "/everything", "/settleSeconds", "", "/urls/9"));
     expect(found.map(({ field, line }) => [field, line])).toEqual([
@@ -134,9 +144,12 @@ describe("errors", () => {
   });
 });
 
-it("names what a pasted table has that will not be purged", () => {
-  const text = { ...EMPTY_FORM.text, urls: "url,image\nhttps://h/a,img/a.jpg" };
-  expect(listWarnings(form({ text }))).toEqual([expect.stringMatching(/^In the URLs, line 2, column "image"/)]);
+it("quotes what a pasted table skips", () => {
+  const text = { ...EMPTY_FORM.text, urls: "url,title\nhttps://h/a,Tea\n,Draft" };
+  expect(listNotes(form({ text }))).toEqual([
+    expect.stringMatching(/^In the URLs, line 1 .*heading/),
+    expect.stringMatching(/^In the URLs, line 3 \("Draft"\)/),
+  ]);
 });
 
 describe("a path", () => {
@@ -147,6 +160,11 @@ describe("a path", () => {
     expect(bodyOf(filled)).toEqual({ urls: [`${site}/tea`], prefixes: [`${site}/blog`] });
     expect(pathsNote(filled)).toBe(`Paths are purged on ${site}.`);
     expect(pathsNote(form({ site, text: { ...text, urls: "https://other.example/tea" } }))).toBeUndefined();
+  });
+
+  it("stays with the site of its row", () => {
+    const filled = form({ site, text: { ...text, urls: "Site,Path\nhttps://other.example,/a" } });
+    expect(bodyOf(filled)).toEqual({ urls: ["https://other.example/", "https://other.example/a"] });
   });
 
   it("is refused while no site is known", () => {

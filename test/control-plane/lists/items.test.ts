@@ -1,0 +1,137 @@
+// One line as an item: its readings, or the reason why it is none.
+
+import { describe, expect, test } from "vitest";
+import { H, PREFETCH, read, refused } from "./shown.ts";
+
+test.each([
+  [`${H}/a`, ["/a"]],
+  ["//h.test/a", ["//h.test/a"]],
+  ["/products/7", ["/products/7"]],
+  [`url: ${H}/a`, ["/a"]],
+  [`PREFIX:"${H}/a"`, [`prefix ${H}/a`]],
+  [`TAG:a:b\n${H}/a`, ["tag a:b", "/a"]],
+  ["tag: a # old", ["tag a"]],
+  [`"tag: news",,`, ["tag news"]],
+  ["host: [::1]", ["host [::1]"]],
+  ["host:*.h.test", ["host *.h.test"]],
+  [`${H}/café?a=1&b=*`, ["/caf%C3%A9?a=1&b=*"]],
+  [`${H}/Mercury_(planet)`, ["/Mercury_(planet)"]],
+  [`"${H}/a",`, ["/a"]],
+  [`- <${H}/a>`, ["/a"]],
+  [`2. **${H}/a**`, ["/a"]],
+  [`“${H}/a”`, ["/a"]],
+  [`[the page](${H}/a_(b))`, ["/a_(b)"]],
+  [`${H}/a ${H}/b # two`, ["/a", "/b"]],
+  [`\ufeff\u200e${H}/a`, ["/a"]],
+  [`${H}/a\u2028${H}/b`, ["/a", "/b"]],
+  [`${H}/"c/caf\\303\\251.html"`, ["/c/caf%C3%A9.html"]],
+  [`2026-12-01 10:00 ${H}/a`, ["/a"]],
+  [`R100\t${H}/a\t${H}/b`, ["/a", "/b"]],
+  [`- [x] [/text](${H}/a)`, ["/a"]],
+  ["/a https://other.test/b", ["/a", "https://other.test/b"]],
+])("%j has one reading", (text, expected) => {
+  expect(read(text)).toEqual(expected);
+});
+
+describe("a line with several readings is purged under all, and prefetched only under the first:", () => {
+  test.each([
+    [`${H}/2,`, ["/2", "/2,"]],
+    [`${H}/w_1,h_2/a.jpg`, ["/w_1,h_2/a.jpg", "/w_1"]],
+    [`url:${H}/tea,12345`, ["/tea,12345", "/tea"]],
+    [`${H}/2\u200b`, ["/2", "/2%E2%80%8B"]],
+    [`${H}/my file.pdf`, ["/my%20file.pdf", "/my"]],
+    [`${H}/a,New shoes`, ["/a", "/a,New%20shoes"]],
+    [`Shoes,${H}/a,200`, ["/a", "/a,200"]],
+    [`${H}/a#top`, ["/a", "/a%23top"]],
+    [`${H}/a?x=1&amp;y=2`, ["/a?x=1&y=2", "/a?x=1&amp;y=2"]],
+    [`${H}/a.`, ["/a.", "/a"]],
+    [`${H}/cafe\u0301`, ["/cafe%CC%81", "/caf%C3%A9"]],
+    [`${H}/cafÃ©`, ["/caf%C3%83%C2%A9", "/caf%C3%A9"]],
+    [`${H}/a${H}/b`, [`/a${H}/b`, "/a", "/b"]],
+  ])("%j", (text, expected) => {
+    expect(read(text)).toEqual(expect.arrayContaining(expected));
+    expect(read(text, PREFETCH)).toEqual([expected[0]]);
+  });
+});
+
+test.each([
+  ["h.test/b", "does not begin with https://"],
+  ["products/7.html", "put the site's address before it"],
+  ["everything", "it is not a URL, a path"],
+  ["#today", "put a space after the #"],
+  ["tag:", "1 to 1024 characters"],
+  ["tag: café", "visible ASCII"],
+  ["tag: a, b", "without comma or space"],
+  [`${H}/g/*.css`, `Purge the prefix ${H}/g/`],
+  [`${H}/search?*`, `Purge the prefix ${H}/search`],
+  [`updated ${H}/b`, "other text before its URL"],
+  [`${H}/b tag:x`, "unclear where the URL ends"],
+  [`${H}/b, h.test/c`, "unclear where the URL ends"],
+  [`${H}/b,www.h.test/c`, "unclear where the URL ends"],
+  [`${H}/b htps://h.test/c`, "unclear where the URL ends"],
+  [`<url><loc>${H}/b</loc></url>`, "--sitemap"],
+  [`'${H}/caf\\xe9'`, "escapes"],
+  ["https://user:secret@h.test/", "user name"],
+  ["/b", "otherwise write the whole URL"],
+  [`\x1b[01;31m${H}/b\x1b[m`, "--color=never"],
+])("%j refuses the list with its line", (line, why) => {
+  const detail = refused(`# today\n\n${H}/a\n${line}\n`, {});
+  expect(detail).toMatch(/^line 4 \P{Cc}*$/u);
+  expect(detail).toContain(why);
+});
+
+test("any number of spaces separates two URLs, and a URL with 30,000 of them is too long", () => {
+  expect(read(`${H}/a${" ".repeat(30_000)}${H}/b`)).toEqual(["/a", "/b"]);
+  expect(refused(`${H}/a${" ".repeat(30_000)}b`)).toContain("at most 8192 characters");
+});
+
+describe("a prefetch", () => {
+  test.each([
+    ["tag:news", "only URLs can be requested"],
+    ["//h.test/a", "only URLs with https://"],
+    [`${H}/*`, "List each URL"],
+    [`${H}/a (updated)`, "unclear where the URL ends"],
+    [`${H}/a,12`, "it may be a row or one URL"],
+  ])("refuses %j", (text, why) => {
+    expect(refused(text, PREFETCH)).toContain(why);
+  });
+
+  test("takes whole lines if the list cannot be a table", () => {
+    const paths = ["/about", "/film/tea,12345", "/iiif/200,/0/a.jpg"];
+    expect(read(paths.map((path) => H + path).join("\n"), PREFETCH)).toEqual(paths);
+  });
+
+  test("takes only a row's cell, once a heading or --column shows that it is a table", () => {
+    expect(refused(`${H}/a,12`, PREFETCH)).toContain("--column 1");
+    expect(read(`Seite,Klicks\n${H}/a,12`, PREFETCH)).toEqual(["/a"]);
+    expect(read(`${H}/a,12`, { ...PREFETCH, columns: ["1"] })).toEqual(["/a"]);
+    expect(read(`"${H}/a,12"`, PREFETCH)).toEqual(["/a,12"]);
+  });
+});
+
+describe("a field for tags", () => {
+  test.each([
+    ["tea\n# old\nproduct:502", ["tea", "product:502"]],
+    ["tea  hats", ["tea", "hats"]],
+    ["tea, hats,shoes,", ["tea", "hats", "shoes"]],
+    ['["tea", "#1"]', ["tea", "#1"]],
+    ['"#1"', ["#1", '"#1"']],
+    ["host:h.test\nurl:a", ["host:h.test", "url:a"]],
+  ])("reads %j as tags, and as nothing wider", (text, tags) => {
+    expect(read(text, { usual: "tag" })).toEqual(tags.map((tag) => `tag ${tag}`));
+  });
+
+  test.each([
+    "Tag,Title\nproduct-1,Tea",
+    "product-1\tTea",
+    "product-1;Tea",
+    "product-1,Green tea",
+    "| product-1 | Tea |",
+    "tea hats\nshoes",
+    "#N/A",
+    '[{"tag": "product-1", "title": "Tea"}]',
+    '["product-1", "Tea"]\n["product-2", "Hats"]',
+  ])("refuses %j", (text) => {
+    expect(refused(text, { usual: "tag" })).toMatch(/^line 1 /);
+  });
+});
