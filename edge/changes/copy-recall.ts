@@ -41,7 +41,7 @@ export class CopyRecall {
     const isRead = forget().some((result) => result.isRead) || undefined;
     const leasedFor = await sent;
     if (leasedFor === undefined) throw new Error("the hub did not confirm that edges' copies are recalled");
-    return { copied, leasedFor, isRead, isUnshielded: change.isUnshielded };
+    return { leasedFor, isRead };
   }
 
   /** Repeats recalls that have failed. Call it under a lease, which shows that the hub responds. */

@@ -45,7 +45,7 @@ async function fetchFromEarlierOwner(
   // mutant: earlier-owners-skipped
   const owner = context.askedAs === "replica" ? ring.otherOwner(key) : ring.earlierOwner(key);
   if (owner === undefined) return undefined;
-  const role = { askedAs: "earlier-owner", takesHead: "earlier-owner" } as const;
+  const role = { askedAs: "earlier-owner" } as const;
   const ownerRequest = { method, headers, content, context: { ...context, vector, ...role } };
   const reply = await fetchFrom(owner, ownerRequest, request.signal);
   if (reply.kind !== "response") return undefined;

@@ -66,14 +66,14 @@ describe("a change by an unsafe method", () => {
     ["its group", { urls: [], groups: ["Shoes"] }],
   ])("of %s waits for the leases from before, and reaches a copy in the store", async (_what, change) => {
     const world = await withCopy({ "cache-groups": '"Shoes"' });
-    expect(await world.change(change)).toMatchObject({ copied: true, leasedFor: LEASE });
+    expect(await world.change(change)).toMatchObject({ leasedFor: LEASE });
     await elsewhere(world);
     expect(await world.fetched()).toBe("origin 200 new");
   });
 
   test("of a resource without copies waits for nothing, and leaves the hub and the copies alone", async () => {
     const world = await withCopy();
-    expect(await world.change(OTHER)).toMatchObject({ copied: false, leasedFor: 0 });
+    expect(await world.change(OTHER)).toMatchObject({ leasedFor: 0 });
     await elsewhere(world);
     expect([await world.visit(), world.recalls]).toEqual(["edge 200 old", 0]);
   });
@@ -82,11 +82,11 @@ describe("a change by an unsafe method", () => {
     const world = await withCopy();
     await world.change();
     await world.pass(400);
-    expect(await world.change()).toMatchObject({ copied: true, leasedFor: LEASE - 400 });
+    expect(await world.change()).toMatchObject({ leasedFor: LEASE - 400 });
     await world.pass(LEASE);
     await world.copied();
     expect(await world.visit()).toBe("shard 200 old");
-    expect(await world.change()).toMatchObject({ copied: false });
+    expect(await world.change()).toMatchObject({ leasedFor: 0 });
   });
 
   test("keeps its resource from being copied for a minute only", async () => {
@@ -129,11 +129,11 @@ describe("a change by an unsafe method", () => {
   test("recalls only what it names, and that once, if another isolate may have granted copies", async () => {
     const world = await withCopy();
     world.copyList.assumeCopies();
-    expect(await world.change(OTHER)).toMatchObject({ copied: true });
+    expect(await world.change(OTHER)).not.toMatchObject({ leasedFor: 0 });
     await elsewhere(world);
     expect(await world.visit()).toBe("edge 200 old");
-    expect(await world.change(OTHER)).toMatchObject({ copied: false });
-    expect(await world.change()).toMatchObject({ copied: true });
+    expect(await world.change(OTHER)).toMatchObject({ leasedFor: 0 });
+    expect(await world.change()).not.toMatchObject({ leasedFor: 0 });
     await elsewhere(world);
     expect(await world.fetched()).toBe("origin 200 new");
   });
@@ -142,12 +142,12 @@ describe("a change by an unsafe method", () => {
     const world = await withCopy();
     world.copyList.assumeCopies();
     for (let index = 0; index <= NAMED_RECALLS; index += 1) {
-      expect(await world.change({ urls: [`http://site.test/form/${index}`] })).toMatchObject({ copied: true });
+      expect(await world.change({ urls: [`http://site.test/form/${index}`] })).not.toMatchObject({ leasedFor: 0 });
     }
     await elsewhere(world);
     expect(await world.visit()).toBe("shard 200 old");
-    expect(await world.change(OTHER)).toMatchObject({ copied: false });
-    expect(await world.change()).toMatchObject({ copied: true });
+    expect(await world.change(OTHER)).toMatchObject({ leasedFor: 0 });
+    expect(await world.change()).not.toMatchObject({ leasedFor: 0 });
   });
 
   test("fails without the hub, and its copies are recalled when the hub is back", async () => {

@@ -1,7 +1,7 @@
 // What an edge counts when its memory is full.
 
 import { expect, test } from "vitest";
-import { Counters, deltasOf } from "../../../config/runtime/metrics/counters.ts";
+import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import { KiB } from "../../../config/runtime/units.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import { EdgeWorld } from "../../fixtures/edge-world.ts";
@@ -22,6 +22,6 @@ test.each([
     await world.pass(pause);
   }
   const push = counters.takeDeltas();
-  const evictions = Object.keys(push ? deltasOf(push).counters : {}).filter((key) => key.includes("evictions"));
+  const evictions = Object.keys(push ? push.deltas.counters : {}).filter((key) => key.includes("evictions"));
   expect(evictions).toEqual([`meridian_edge_memory_evictions_total|${freshness}`]);
 });

@@ -1,7 +1,7 @@
 // What shards that share an isolate report about its memory, and when they report nothing.
 
 import { expect, test } from "vitest";
-import { Counters, deltasOf, MAX_PUSHED_SERIES } from "../../../config/runtime/metrics/counters.ts";
+import { Counters, MAX_PUSHED_SERIES } from "../../../config/runtime/metrics/counters.ts";
 import { bytes, epochMillis, KiB } from "../../../config/runtime/units.ts";
 import { NEIGHBOUR_MILLIS, reportUsage, SAMPLED_SHARDS, ShardUsage } from "../../../edge/shard/cache-usage.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
@@ -21,7 +21,7 @@ function isolate(count = 2) {
     reportUsage(shards, counters, store, epochMillis(at));
     const taken = counters.takeDeltas();
     counters.acknowledge(taken?.sequence ?? 0);
-    return taken && deltasOf(taken);
+    return taken?.deltas;
   };
   return { request, push, counters };
 }
@@ -68,7 +68,7 @@ test("purged rows that were deleted for room count as deleted rows, and not as e
   usage.disk.evictions = { fresh: 1, expired: 0, purged: 30, refused: 0 };
   usage.report(counters, new EntryStore(bytes(KiB)), epochMillis(0));
   const push = counters.takeDeltas();
-  expect(push && deltasOf(push).counters).toEqual({
+  expect(push?.deltas.counters).toEqual({
     "meridian_shelf_rows_total|evicted": 31,
     "meridian_shelf_evictions_total|0|fresh": 1,
   });
@@ -81,7 +81,7 @@ test("the further shards of a large region report only their sizes, so its meter
   usage.disk.evictions = { fresh: 1, expired: 1, purged: 0, refused: 1 };
   usage.disk.size = { used: bytes(KiB), capacity: bytes(2 * KiB) };
   usage.report(isolateCounters, new EntryStore(bytes(KiB)), epochMillis(0));
-  const { counters, gauges } = deltasOf(isolateCounters.takeDeltas() ?? expect.unreachable());
+  const { counters, gauges } = (isolateCounters.takeDeltas() ?? expect.unreachable()).deltas;
   expect(Object.keys({ ...counters, ...gauges })).toEqual([
     "meridian_shelf_rows_total|evicted",
     `meridian_shard_entries|${SAMPLED_SHARDS}`,

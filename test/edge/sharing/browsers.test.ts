@@ -51,7 +51,7 @@ test("in an outage, a browser gets its own script or the error", async () => {
   expect([await get(chrome(130)), await get(OLD_SAFARI)]).toEqual(["modern", "error"]);
 });
 
-test("a shield says that User-Agent selected a response which it does not store, so it is not taken for 0.26", async () => {
+test("a shield says that User-Agent selected a response which it does not store, as shards of 0.27 need", async () => {
   const { cdn, origin, costOf } = site();
   await costOf([chrome(130), chrome(130)]);
   await cdn.pass(601_000);
@@ -165,16 +165,6 @@ describe("the one script that release 0.26 stored for all browsers", () => {
     for (const tier of [cdn.shard, cdn.shield]) addVaryToStored(tier);
     origin.status = 404;
     expect((await cdn.get("/app.js", { "user-agent": OLD_SAFARI })).status).toBe(200);
-  });
-
-  test("is not stored as a browser's variant if it comes from the shield", async () => {
-    const { cdn, origin, get, costOf } = site({}, {});
-    const upgrade = addVaryToSent(cdn.shield);
-    await costOf([...CHROMES, OLD_SAFARI, OLD_SAFARI]);
-    upgrade();
-    addVaryToStored(cdn.shield);
-    origin.headers = { vary: "User-Agent" };
-    expect(await get(OLD_SAFARI)).toBe("polyfills");
   });
 
   test("is not served from an edge's copy", async () => {

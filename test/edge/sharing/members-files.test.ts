@@ -65,16 +65,6 @@ test("a region takes over the cookies that its shield has cleared", async () => 
   expect((await visit({ cookie: "consent=8" })).cache).toContain("meridian-shard;hit");
 });
 
-test("the hits of a shield that compares no files, as in release 0.26, clear no cookie", async () => {
-  const { cdn, get } = await site({}, {});
-  const { upstream } = cdn.shard;
-  cdn.shard.upstream = (request) =>
-    upstream({ ...request, headers: request.headers.only((name) => name !== "cookie") });
-  for (const id of [1, 2, 3, 4]) expect(await get({ cookie: `who=ann${id}` })).toBe("guest");
-  cdn.shard.upstream = upstream;
-  expect(await get({ cookie: "who=ann5" })).toBe("ann");
-});
-
 test("a script that a rollback brings back is a member's own again", async () => {
   const { origin, get } = await site({ ttl: { pageSeconds: 300 } }, { "content-type": "text/javascript" }, "/app.js");
   origin.status = 404;
