@@ -45,3 +45,14 @@ test.each([
   expect(stdout).toContain("Seed 8 does not end");
   expect(status).toBe(1);
 });
+
+test.each([
+  ["--help", 0, "stdout", "--seeds N"],
+  ["--seedz 3", 2, "stderr", "Unknown option '--seedz'"],
+  ["--seeds many", 2, "stderr", "--seeds takes a whole number, not many"],
+] as const)("the command with %s exits with %i and no stack trace", { timeout: 60_000 }, (flags, status, to, text) => {
+  const command = fileURLToPath(new URL("./simulate.node.ts", import.meta.url));
+  const run = spawnSync(process.execPath, [command, ...flags.split(" ")], { encoding: "utf8" });
+  expect(run).toMatchObject({ status, [to]: expect.stringContaining(text) });
+  expect(run.stderr).not.toMatch(/^ +at /m);
+});

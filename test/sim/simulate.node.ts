@@ -1,8 +1,6 @@
 // The simulator on the command line: `npm run simulate -- --seeds 1000000`. It runs seeds on all cores, shows progress,
-// and stops at the first finding, which it shortens as far as possible and prints. `--seed S` prints one run;
-// `--family F` takes all seeds from one family; `--mutant NAME` removes a safety mechanism (`--mutant list` lists
-// them). `--mutants` tries each mutant as the test does, and records the seeds that catch them.
-// `--limit SECONDS` is the real time after which a seed counts as endless.
+// and stops at the first finding, which it shortens as far as possible and prints. A wrong option ends it with exit
+// code 2, before any seed runs.
 
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
@@ -16,32 +14,51 @@ import { MUTANTS, type Mutant } from "./mutants.ts";
 import { Runner, SEED_LIMIT_SECONDS } from "./runner.node.ts";
 import { shrink, stepTold } from "./shrink.ts";
 
-const { values } = parseArgs({
-  options: {
-    seeds: { type: "string" },
-    first: { type: "string", default: "1" },
-    seed: { type: "string" },
-    processes: { type: "string", default: `${availableParallelism()}` },
-    limit: { type: "string", default: `${SEED_LIMIT_SECONDS}` },
-    family: { type: "string" },
-    mutant: { type: "string" },
-    mutants: { type: "boolean", default: false },
-  },
-});
+const USAGE = `Usage: npm run simulate -- [options]
+
+  --seeds N        run this many seeds (10000)
+  --first N        begin with this seed (1)
+  --seed N         print one run
+  --family NAME    take all seeds from one family
+  --mutant NAME    remove a safety mechanism; --mutant list lists them
+  --mutants        try each mutant as the test does, and record the seeds that catch them
+  --processes N    run this many processes (one for each core)
+  --limit SECONDS  the real time after which a seed counts as endless (${SEED_LIMIT_SECONDS})`;
+
+const OPTIONS = {
+  seeds: { type: "string" },
+  first: { type: "string", default: "1" },
+  seed: { type: "string" },
+  processes: { type: "string", default: `${availableParallelism()}` },
+  limit: { type: "string", default: `${SEED_LIMIT_SECONDS}` },
+  family: { type: "string" },
+  mutant: { type: "string" },
+  mutants: { type: "boolean", default: false },
+  help: { type: "boolean", short: "h", default: false },
+} as const;
+
+function readOptions() {
+  try {
+    return parseArgs({ options: OPTIONS }).values;
+  } catch (error) {
+    return refuse(`${(error as Error).message}\n\n${USAGE}`);
+  }
+}
 
 const number = (text: string, name: string): number => {
   const value = Number(text);
-  if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw new Error(`--${name} takes a whole number, not ${text}`);
+  return Number.isSafeInteger(value) && value >= 0 ? value : refuse(`--${name} takes a whole number, not ${text}`);
 };
 
+const values = readOptions();
 const mutant = MUTANTS.find(({ name }) => name === values.mutant);
 const family = FAMILIES.find((name) => name === values.family) ?? (mutant && (mutant.family ?? "mixed"));
 const first = number(values.first, "first");
 const processes = Math.max(1, number(values.processes, "processes"));
 const limitSeconds = number(values.limit, "limit");
 
-if (values.mutant === "list") for (const { name, breaks } of MUTANTS) console.log(`${name.padEnd(32)} ${breaks}`);
+if (values.help) console.log(USAGE);
+else if (values.mutant === "list") for (const { name, breaks } of MUTANTS) console.log(`${name.padEnd(32)} ${breaks}`);
 else if (values.mutants) await tryAll();
 else if (values.mutant !== undefined && mutant === undefined)
   refuse(`No mutant is called ${values.mutant}: see --mutant list.`);
@@ -49,9 +66,9 @@ else if (values.family !== undefined && values.family !== family) refuse(`Famili
 else if (values.seed !== undefined) await printIfItEnds(number(values.seed, "seed"), mutant, family);
 else await searchSeeds(number(values.seeds ?? "10000", "seeds"), mutant, family);
 
-function refuse(why: string): void {
+function refuse(why: string): never {
   console.error(why);
-  process.exitCode = 2;
+  process.exit(2);
 }
 
 async function searchSeeds(count: number, of: Mutant | undefined, from: Family | undefined): Promise<void> {
