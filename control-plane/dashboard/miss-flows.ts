@@ -29,7 +29,9 @@ export function flowsOf({ regions }: MissPath, { healths, cutLinks }: NetworkHea
     const isCut = (shield: string): boolean => cutLinks.some(({ from, to }) => from === region && to === shield);
     return shields.find((shield) => healths.get(shield) !== "lost" && !isCut(shield)) ?? region;
   };
-  const serving = regions.filter(({ region }) => healths.get(region) === "live");
+  // A route ignores drains that leave it no region.
+  const ignoresDrains = regions.every(({ region }) => healths.get(region) === "drained");
+  const serving = regions.filter(({ region }) => ignoresDrains || healths.get(region) === "live");
   return [...Map.groupBy(serving, viaOf)].map(([via, members]) => {
     const from = members.map(({ region }) => region);
     if (healths.get(via) === "unreachable") return { kind: "unknown", from, via };

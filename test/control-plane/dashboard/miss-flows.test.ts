@@ -55,6 +55,12 @@ describe("misses", () => {
     expect(wordsOf({}, { enam: "drained", apac: "drained" })).toEqual(["shop: wnam, weur → shield enam → origin shop"]);
   });
 
+  it("are the usual ones if all regions are drained", () => {
+    expect(wordsOf({}, { enam: "drained", wnam: "drained", weur: "drained", apac: "drained" })).toEqual(
+      wordsOf({}, {}),
+    );
+  });
+
   it("take the next shield if the first is lost or cut off, and then none", () => {
     expect(wordsOf({}, { enam: "lost" })).toEqual(["shop: weur, apac → shield wnam → origin shop"]);
     expect(wordsOf({}, { wnam: "lost" }, [["apac", "enam"]])).toEqual([
