@@ -71,11 +71,12 @@ test("pages that guests write are excluded from the lifetime for all pages, and 
   expect(withheldOn(cdn)).toMatchObject([{ reason: "written", paths: ["/wiki/tea"] }]);
 });
 
-test("pages with a token are named, with the hook that can cache them", async () => {
+test("pages with a token are named, with a hook that can cache them, and not the recipe that skips them", async () => {
   const cdn = await read(new TwoTiers({}, () => ({ headers: HTML, body: TOKEN })), ["/thread"]);
   expect(withheldOn(cdn)).toMatchObject([
     { paths: ["/thread"], share: 1, text: expect.stringContaining("fetchOrigin") },
   ]);
+  expect(withheldOn(cdn)[0]?.text).not.toContain("#cache-a-program-that-you-cannot-edit");
 });
 
 test("a write is still known hours later, and to the doctor", async () => {
