@@ -3,7 +3,7 @@
 
 import type { OpenQuestion } from "./questions.ts";
 import type { Choices } from "./site.ts";
-import type { Action, PagedList } from "./state.ts";
+import type { Action } from "./state.ts";
 import type { TailFilters } from "./tail.ts";
 
 export interface PageControls {
@@ -31,8 +31,6 @@ export interface PageControls {
   /** Fetches the open receipt again, and saves it as a file. */
   downloadReceipt(): void;
   closeReceipt(): void;
-  /** Shows the page of a list that begins at `cursor`. */
-  showOlder(list: PagedList, cursor: string): void;
   /** Starts the live tail with these filters, until `pause`. */
   listen(filters: TailFilters): void;
   pause(): void;

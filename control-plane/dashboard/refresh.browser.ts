@@ -13,7 +13,6 @@ import { refreshPause } from "./refresh-mode.ts";
 import type { PageSession } from "./session.browser.ts";
 import type { PagedList } from "./state.ts";
 import { VIEWS } from "./views.ts";
-import { placeFor } from "./visitor-place.ts";
 
 const PURGES = `purges?limit=${DASHBOARD_LIMITS.dashboardPurges}&brief=true`;
 
@@ -71,14 +70,16 @@ async function loadView({ api, state }: PageSession): Promise<ViewResponses> {
   return Object.fromEntries(await Promise.all(responses));
 }
 
-/** Fetches the page of a list that begins at `cursor`. It is read once, and not at each refresh. */
-export async function loadOlder({ api, dispatch }: PageSession, list: PagedList, cursor: string): Promise<void> {
+/** Fetches the older page of a list, if the address names one. It is read once, and not at each refresh. */
+export async function loadOlder({ api, state, dispatch }: PageSession, list: PagedList): Promise<void> {
+  const cursor = state().choices[list];
+  if (cursor === "") return dispatch({ kind: "paged", older: { [list]: undefined } });
   const query = queryOf({ cursor });
   const older =
     list === "purges"
       ? { purges: await api.call("purges", `${PURGES}&${query}`) }
       : { audit: await api.call("audit", `audit?${query}`) };
-  dispatch({ kind: "paged", older });
+  if (state().choices[list] === cursor) dispatch({ kind: "paged", older });
 }
 
 /** Fetches the explanation of the URL in the dialog, with what each region has stored for a browser's request. */
@@ -88,7 +89,7 @@ export async function explainOpened({ api, state, dispatch }: PageSession): Prom
   const { from = "" } = of;
   const query = queryOf({
     url: of.url.replace(/\?$/, ""),
-    from: placeFor(from),
+    from,
     live: "true",
     fields: NAVIGATION_LINES.join("\n"),
   });

@@ -1,4 +1,4 @@
-// What the user has selected: the period, filters, sort order and the live tail's pause. It is kept in the query of the
+// What the user has selected: the period, filters, sort order, pages and the live tail's pause. It is kept in the query of the
 // page's address, such as `/?hours=1&status=5xx#requests`, and nowhere else. So a reload, Back and a shared link show
 // the same page. Links to views and dialogs are fragments (views.ts), which leave the query as it is.
 
@@ -28,6 +28,8 @@ export function selectionOf(query: string): PageSelection {
       order: oneOf("order", "misses", "errors", "time"),
       countries: oneOf("countries", "all"),
       caches: oneOf("caches", "all"),
+      purges: text("purges"),
+      audit: text("audit"),
     },
     filters: Object.fromEntries(Object.keys(NO_FILTERS).map((name) => [name, text(name)])) as TailFilters,
     isPaused: text("paused") === "true",

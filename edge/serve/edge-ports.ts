@@ -62,6 +62,8 @@ export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPo
     serving: AdmittedRequest,
     reply: { readonly response: UpstreamResponse; readonly region: RegionId },
   ): void;
+  /** Counts a visitor's long wait for a page while it lasts. Only a request's first call starts the clock. */
+  watchWait?(admitted: Admitted, received: RecordedRequest["received"]): void;
   /** Counts and logs a request and its response. */
   record(request: RecordedRequest, response: RecordedResponse): void;
   /** Returns the body of a miss, sometimes wrapped so that the advisor can read it as it streams. */

@@ -8,7 +8,7 @@ const sites = (names: string): string[] => below("sites", names);
 const below = (folder: string, names: string): string[] => names.split(" ").map((name) => `${folder}/${name}`);
 
 const DASHBOARD = scenarios(
-  "dashboard deployed-dashboard dashboard-live dashboard-site dashboard-state dashboard-views",
+  "dashboard deployed-dashboard dashboard-hang dashboard-live dashboard-site dashboard-state dashboard-views",
 );
 const OWN_CODE = [
   ...scenarios("local/own-code local/own-bindings own-bindings like-wrangler earlier-workers"),

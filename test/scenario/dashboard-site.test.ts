@@ -28,7 +28,7 @@ const origin = createServer(async ({ url = "" }, response) => {
   // It is the slowest however busy the machine is.
   if (url.startsWith("/search")) await sleep(slowestOther + 300);
   const isCached = url === "/" || url.startsWith("/products/");
-  response.writeHead(200, { ...HTML, ...(isCached && CACHED) }).end("<p>Tea</p>");
+  response.writeHead(200, { ...HTML, ...(isCached && CACHED) }).end("<!doctype html><p>Tea</p>");
 });
 
 describe.skipIf(executable === undefined)(`the dashboard of a site with failures${reason}`, () => {

@@ -233,8 +233,43 @@ describe.skipIf(executable === undefined)(`the dashboard's state${reason}`, () =
     await page.getByText(/audited-50$/).waitFor();
     await button("Older").click();
     await page.getByText(/audited-0$/).waitFor();
+    await page.reload();
+    await page.getByText(/audited-0$/).waitFor();
     await button("Newest").click();
     await page.getByText(/audited-50$/).waitFor();
+  });
+
+  it("keeps the focus in the sign-in field after a wrong token, and accepts a pasted header value", async () => {
+    await page.goto(cdn.cluster.control);
+    await page.getByLabel("API token").fill("wrong");
+    await page.keyboard.press("Enter");
+    await page.locator("#token[aria-invalid]:focus").waitFor();
+    await page.keyboard.insertText(`Bearer ${cdn.cluster.token}`);
+    await page.keyboard.press("Enter");
+    await page.getByText(/^Updated /).waitFor();
+  });
+
+  it("completes a path that was typed before any site was known, with the site of the token's prefix", async () => {
+    const token = await createToken({ name: "blog", scopes: ["read", "purge"], prefixes: ["https://blog.example/a"] });
+    await page.route("**/v1/traffic?*", (route) => route.abort());
+    await open("Purges", token);
+    await page.getByRole("textbox", { name: "URLs" }).fill("/a/1");
+    await page.unrouteAll({ behavior: "ignoreErrors" });
+    await page.getByText("Paths are purged on https://blog.example.").waitFor();
+  });
+
+  it("opens the Requests view with the latest requests, and counts them in groups", async () => {
+    for (let count = 0; count < 3; count += 1) await cdn.visit("/products/9", "DE");
+    const stored = async () => (await call<{ requests: object[] }>("requests?path=/products/9")).requests.length;
+    await expect.poll(stored, SOON).toBe(3);
+    await open("Requests");
+    await page.getByRole("table", { name: "Live requests" }).getByText("/products/9").nth(2).waitFor();
+    await page.getByLabel("Group by").fill("path");
+    await button("Apply").click();
+    const group = page
+      .getByRole("table", { name: "Groups of past requests" })
+      .locator("tr", { hasText: "/products/9" });
+    await expect.poll(() => group.locator("th, td").first().innerText(), SOON).toBe("3");
   });
 
   it("does not take one failed call for a lost connection", async () => {

@@ -8,9 +8,11 @@ import type { Measurements, MeterTotals } from "../../../config/runtime/metrics/
 import { maskedUrl } from "../../../config/runtime/metrics/masked-url.ts";
 import { mainCauseOf } from "../../../config/runtime/metrics/tops.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
+import { standbyOrigins } from "../../../config/schema/origin-group.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import { limitsOf, mayExplain } from "../../access/token-limits.ts";
 import type { HubState, ReceiptPage } from "../../hub/commands.ts";
+import { countryNamed } from "../../input/place-names.ts";
 import { hubMetrics, purgeMetrics, type ScrapedMetrics } from "../../meter/hub-metrics.ts";
 import { EXPOSITION_TYPE, expose, type RegionMetrics, zeroSeries } from "../../meter/prometheus.ts";
 import { callAll, callHubs, callRegion, splitResults, throwIfAllStopped } from "../nodes.worker.ts";
@@ -46,7 +48,7 @@ export function mountObservation(on: Mount): void {
     const regions = results.map((result) =>
       result.kind === "response" ? { region: result.region, totals: result.body } : { region: result.region },
     );
-    return jsonResponse(statsSchema, statsResponse(regions, ports.now()));
+    return jsonResponse(statsSchema, statsResponse(regions, ports.now(), standbyOrigins(ports.config)));
   });
   mount(on, ROUTES.traffic, async ({ query, token }) => {
     const hours = Number(query.hours);
@@ -67,7 +69,7 @@ export function mountObservation(on: Mount): void {
       url: query.url,
       method: query.method,
       live: isLive,
-      from: query.from,
+      from: query.from && (countryNamed(query.from) ?? query.from),
       content: query.content,
       headers: query.fields === undefined ? undefined : headersIn(query.fields),
     });

@@ -3,6 +3,7 @@
 
 import { explainCause, generalRemedyOf } from "../../../config/runtime/explain/causes.ts";
 import { errorText } from "../../../config/runtime/explain/errors.ts";
+import type { StoredVariant } from "../../../config/runtime/explain/explanation.ts";
 import type { ApiExplanation } from "./explanation.ts";
 import { failuresOf } from "./site-problem.ts";
 import type { TrafficResponse } from "./traffic.ts";
@@ -30,19 +31,28 @@ const notCached = (cause: string): UrlVerdict => ({
 
 type Row = TrafficResponse["urls"][number];
 
-/** A URL's latest 5xx, or else its latest 4xx. `why` is absent for a 4xx from the origin. */
+/** A URL's latest 4xx or 5xx. `why` is absent for a 4xx from the origin. */
 export function latestErrorOf({
   latestError,
   latestClientError,
   mainCause,
 }: Row): { at: string; status: number; why?: string | undefined } | undefined {
-  const isOwn = mainCause !== undefined && errorText(mainCause.cause) !== undefined;
-  if (latestError !== undefined) return { ...latestError, why: latestError.mainCause?.text };
+  if (latestError !== undefined && (latestClientError === undefined || latestError.at >= latestClientError.at))
+    return { ...latestError, why: latestError.mainCause?.text };
+  // The URL's main cause may be that of its earlier 5xx.
+  const isOwn = mainCause && mainCause.cause !== latestError?.mainCause?.cause && errorText(mainCause.cause);
   return latestClientError && { ...latestClientError, why: isOwn ? mainCause.text : undefined };
 }
 
 /** Whether a URL counts as failing: its latest response was an error, or over a tenth of its responses were. */
 export const isFailing = (row: Row): boolean => failuresOf(row) > (row.status >= 400 ? 0 : row.requests / 10);
+
+/** What purges have done to a stored response; undefined if none affects it. Its TTL then says nothing. */
+export function purgedAs({ purges }: Pick<StoredVariant, "purges">): "purged" | "soft-purged" | undefined {
+  const later = purges.filter(({ known }) => !known);
+  if (later.length === 0) return undefined;
+  return later.every(({ soft }) => soft) ? "soft-purged" : "purged";
+}
 
 /** Says in one sentence whether a URL is cached. `formatSeconds` formats a duration. */
 export function urlVerdictOf(explanation: ApiExplanation, formatSeconds: (seconds: number) => string): UrlVerdict {
@@ -54,7 +64,7 @@ export function urlVerdictOf(explanation: ApiExplanation, formatSeconds: (second
 }
 
 function verdictForClient(explanation: ApiExplanation, formatSeconds: (seconds: number) => string): UrlVerdict {
-  const { edgeAnswer: edgeResponse, cause, mode, route, method, key, live, recentCause } = explanation;
+  const { edgeAnswer: edgeResponse, regions, cause, mode, route, method, key, live, recentCause } = explanation;
   if (edgeResponse !== undefined) {
     const { status, text } = edgeResponse;
     return { tone: status < 400 ? "good" : "warn", sentence: `Meridian itself responds with ${status}: ${text}` };
@@ -66,7 +76,8 @@ function verdictForClient(explanation: ApiExplanation, formatSeconds: (seconds: 
 
   const holders = live.filter(({ next }) => next.outcome === "hit" || next.outcome === "stale");
   if (holders.length > 0) {
-    const fresh = Math.max(...holders.flatMap(({ stored }) => stored.map(({ freshSeconds }) => freshSeconds)));
+    const unpurged = holders.flatMap(({ stored }) => stored).filter((variant) => !purgedAs(variant));
+    const fresh = Math.max(...unpurged.map(({ freshSeconds }) => freshSeconds));
     const until = fresh > 0 ? `fresh for another ${formatSeconds(fresh)}` : "stale, and served while it is renewed";
     return { tone: "good", sentence: `Cached in ${holders.map(({ region }) => region).join(", ")}: ${until}.` };
   }
@@ -74,7 +85,7 @@ function verdictForClient(explanation: ApiExplanation, formatSeconds: (seconds: 
   if (known !== undefined) return notCached(known);
   const former = live.find(({ stored, next }) => stored.length > 0 || next.outcome === "error");
   if (former !== undefined) {
-    const { region, next } = former;
+    const { region, next } = live.find((one) => one.region === regions[0]?.region) ?? former;
     const gets = next.text.charAt(0).toLowerCase() + next.text.slice(1);
     return { tone: "warn", sentence: `No hit at the moment. The next request in ${region} gets ${gets}` };
   }

@@ -87,6 +87,9 @@ function view(state: PageState, controls: PageControls): readonly (JSX.Element |
   }
 }
 
+/** Browsers obey `autofocus` only once for each page, and the card returns after a wrong token. */
+const focus = (input: HTMLInputElement | null): void => input?.focus();
+
 /**
  * The card that asks for a token, and says where it is stored. The field is a password field so that it is neither
  * shown nor suggested. `message` says why a new token is needed.
@@ -105,7 +108,7 @@ function signIn(message: string | undefined, controls: PageControls): JSX.Elemen
           required
           autocomplete="off"
           spellcheck={false}
-          autofocus
+          ref={focus}
           aria-describedby="token-help"
           aria-invalid={message ? "true" : undefined}
         />

@@ -13,20 +13,20 @@ export function pager(
 ): JSX.Element | false {
   const isNewest = older[list] === undefined;
   if (isNewest && cursor === undefined) return false;
+  const show = (page: string, { currentTarget }: Event): void => {
+    controls.choose({ [list]: page });
+    (currentTarget as Element).closest(".panel")?.scrollIntoView();
+  };
   // A disabled button would lose the focus, so it is only marked as disabled.
   return (
     <div class="buttons pager">
-      <button
-        type="button"
-        aria-disabled={isNewest}
-        onClick={() => controls.dispatch({ kind: "paged", older: { [list]: undefined } })}
-      >
+      <button type="button" aria-disabled={isNewest} onClick={(event) => isNewest || show("", event)}>
         Newest
       </button>
       <button
         type="button"
         aria-disabled={cursor === undefined}
-        onClick={() => cursor !== undefined && controls.showOlder(list, cursor)}
+        onClick={(event) => cursor !== undefined && show(cursor, event)}
       >
         Older
       </button>

@@ -5,15 +5,6 @@ import { EXAMPLES } from "../../../control-plane/api/examples.ts";
 import { explanationSchema } from "../../../control-plane/api/observe/explanation.ts";
 import { dialogVerdictOf } from "../../../control-plane/dashboard/dialog-verdict.ts";
 import type { PageExplanation } from "../../../control-plane/dashboard/model.ts";
-import { placeFor } from "../../../control-plane/dashboard/visitor-place.ts";
-
-it.each([
-  ["japan", "JP"],
-  ["Germany", "DE"],
-  ["JP", "JP"],
-  ["35.7,139.7", "35.7,139.7"],
-  ["", ""],
-])("reads the place %j as %j", (text, place) => expect(placeFor(text)).toBe(place));
 
 /** The explanation of a URL that only `holder` has cached, for a visitor whom apac serves. */
 function cachedIn(holder: "weur" | "apac"): PageExplanation {

@@ -3,7 +3,8 @@
 import { expect, test } from "vitest";
 import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
 import { explanationSchema } from "../../../../control-plane/api/observe/explanation.ts";
-import { urlVerdictOf } from "../../../../control-plane/api/observe/url-verdict.ts";
+import type { TrafficResponse } from "../../../../control-plane/api/observe/traffic.ts";
+import { latestErrorOf, purgedAs, urlVerdictOf } from "../../../../control-plane/api/observe/url-verdict.ts";
 
 const CACHED = explanationSchema.parse(EXAMPLES.explanation);
 const [stored] = CACHED.live?.[0]?.stored ?? [];
@@ -36,4 +37,33 @@ test.each<[string, object, RegExp]>([
   ["a CDN that says nothing of its store", { live: undefined }, /^The route images caches it if/],
 ])("%s", (_, change, sentence) => {
   expect(urlVerdictOf({ ...CACHED, ...change }, (seconds) => `${seconds} s`).sentence).toMatch(sentence);
+});
+
+test("a miss is explained for the visitor's own region, even if another has an expired response", () => {
+  const live = [...next({}, { region: "enam", stored: [stored] }).live, ...next({}).live];
+  const { sentence } = urlVerdictOf({ ...CACHED, ...({ live } as object) }, String);
+  expect(sentence).toContain("The next request in apac gets");
+});
+
+test.each([
+  [[{ known: true, soft: false }], undefined],
+  [[{ known: false, soft: true }], "soft-purged"],
+  [
+    [
+      { known: false, soft: true },
+      { known: false, soft: false },
+    ],
+    "purged",
+  ],
+])("a response with the purges %j is %s", (matching, state) => {
+  const purges = matching.map((purge) => ({ ...purge, id: "weur.k3f9x2.1", scope: "everything" }));
+  expect(purgedAs({ purges })).toBe(state);
+});
+
+test.each([
+  ["2026-11-20T10:01:00.000Z", 404],
+  ["2026-11-20T09:59:00.000Z", 502],
+])("with a 502 at ten and a 404 at %s, a URL's latest error is %i", (at, status) => {
+  const row = { latestError: { at: "2026-11-20T10:00:00.000Z", status: 502 }, latestClientError: { at, status: 404 } };
+  expect(latestErrorOf(row as TrafficResponse["urls"][number])?.status).toBe(status);
 });
