@@ -3,7 +3,7 @@
 // A count takes milliseconds for a few shards, and longer for hundreds, so no request of a Worker makes one.
 
 import type { RegionId } from "./geo/regions.ts";
-import { lotsOf, ownerOf, SLOT_BITS } from "./ring-slots.ts";
+import { ownerOf, SLOT_BITS, seedsOf } from "./ring-slots.ts";
 import { setLatest } from "./set-latest.ts";
 
 const SLOTS = 2 ** SLOT_BITS;
@@ -29,8 +29,8 @@ function tableOf(region: RegionId, weights: readonly number[]): SlotTable {
 }
 
 function countSlots(region: RegionId, weights: readonly number[]): SlotTable {
-  const lots = lotsOf(region, weights);
-  const owners = new Uint8Array(SLOTS).map((_, slot) => ownerOf(lots, slot));
+  const seeds = seedsOf(region, weights);
+  const owners = new Uint8Array(SLOTS).map((_, slot) => ownerOf(seeds, slot));
   const shares = weights.map(() => 0);
   for (const owner of owners) shares[owner] = (shares[owner] ?? 0) + 1 / SLOTS;
   return { owners, shares };

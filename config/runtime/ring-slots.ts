@@ -16,41 +16,41 @@ export const SLOT_BITS = 16;
  */
 export const ALGORITHM = 1;
 
-/** A shard's inputs to rendezvous hashing. Shards of weight 0 have no `Lot`. */
-interface Lot {
+/** A shard's inputs to rendezvous hashing. Shards of weight 0 have no `ShardSeed`. */
+interface ShardSeed {
   readonly shard: number;
   readonly weight: number;
   readonly seed: number;
 }
 
 /** The weight and seed of each shard whose weight is above 0. */
-export const lotsOf = (region: RegionId, weights: readonly number[]): Lot[] =>
+export const seedsOf = (region: RegionId, weights: readonly number[]): ShardSeed[] =>
   weights
     .map((weight, shard) => ({ shard, weight, seed: hash32(`${region} ${shard}`, ALGORITHM) }))
-    .filter((lot) => lot.weight > 0);
+    .filter((seeded) => seeded.weight > 0);
 
 /** A pseudo-random number between 0 and 1, exclusive, determined by hash slot and shard. */
-const uniform = (lot: Lot, slot: number): number => (mix32(mix32(slot + 1) ^ lot.seed) + 0.5) / 2 ** 32;
+const uniform = (seeded: ShardSeed, slot: number): number => (mix32(mix32(slot + 1) ^ seeded.seed) + 0.5) / 2 ** 32;
 
 /**
  * A shard's score for a slot; the lowest score owns the slot. Equal scores, which 32 bits allow, go to the lower index.
  */
-export const drawnBy = (lot: Lot, slot: number): number => -Math.log(uniform(lot, slot)) / lot.weight;
+export const scoreOf = (seeded: ShardSeed, slot: number): number => -Math.log(uniform(seeded, slot)) / seeded.weight;
 
 /**
  * The shard that owns a slot. It is computed on demand, because a table of all slots would cost each new isolate's
  * first request tens of milliseconds.
  */
-export function ownerOf(lots: readonly Lot[], slot: number): number {
+export function ownerOf(seeds: readonly ShardSeed[], slot: number): number {
   let owner = 0;
   let lowest = Number.POSITIVE_INFINITY;
-  for (const lot of lots) {
+  for (const seeded of seeds) {
     // The score's -ln(u) is at least 1 - u, so this cheap bound rules out most shards without a logarithm.
-    if ((1 - uniform(lot, slot)) / lot.weight >= lowest) continue;
-    const drawn = drawnBy(lot, slot);
-    if (drawn >= lowest) continue;
-    lowest = drawn;
-    owner = lot.shard;
+    if ((1 - uniform(seeded, slot)) / seeded.weight >= lowest) continue;
+    const score = scoreOf(seeded, slot);
+    if (score >= lowest) continue;
+    lowest = score;
+    owner = seeded.shard;
   }
   return owner;
 }

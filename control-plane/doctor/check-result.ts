@@ -33,5 +33,5 @@ export const problem = (check: string, detail: string, advice: string): CheckRes
   advice,
 });
 /** A warning that a check was inconclusive. */
-export const unsettled = (check: string, reason: string, advice = "Run this again"): CheckResult =>
+export const inconclusive = (check: string, reason: string, advice = "Run this again"): CheckResult =>
   warning(check, `could not be settled, because ${reason}`, advice);

@@ -21,10 +21,10 @@ export function checkEdgeClocks(readings: readonly ClockReading[]): CheckResult 
       .filter(({ colo, isolate }) => colo === one.colo && isolate !== one.isolate)
       .map((other) => ({ one, other })),
   );
-  const unsettled = (reason: string): CheckResult =>
+  const inconclusive = (reason: string): CheckResult =>
     warning(CHECK, `could not be settled, because ${reason}`, `Run this again. ${ONLY_LONG_LEASES}`);
-  if (readings.length === 0) return unsettled("no edge told its time");
-  if (pairs.length === 0) return unsettled("no two isolates of one data centre responded");
+  if (readings.length === 0) return inconclusive("no edge told its time");
+  if (pairs.length === 0) return inconclusive("no two isolates of one data centre responded");
   const min = Math.max(...pairs.map(({ one, other }) => one.now - other.now - (one.receivedAt - other.sentAt)));
   const max = Math.max(...pairs.map(({ one, other }) => one.now - other.now - (one.sentAt - other.receivedAt)));
   const assumed = LIMITS.dataCentreSkewMillis;
@@ -34,7 +34,7 @@ export function checkEdgeClocks(readings: readonly ClockReading[]): CheckResult 
       `differ by at least ${Math.floor(min)} ms in one data centre, where Meridian assumes at most ${assumed}`,
       "Remove edgeLeaseSeconds from all routes: with it, an edge may serve an old page after its purge is complete",
     );
-  if (max > assumed) return unsettled(`the responses were slow: they may differ by ${Math.ceil(max)} ms`);
+  if (max > assumed) return inconclusive(`the responses were slow: they may differ by ${Math.ceil(max)} ms`);
   const isolates = new Set(pairs.map(({ one }) => one.isolate)).size;
   return ok(CHECK, `differ by at most ${Math.ceil(max)} ms among ${isolates} isolates; ${assumed} are allowed`);
 }

@@ -4,7 +4,7 @@
 import { isFromMeridian, plainUrlOf, REDIRECT_ADVICE, whyNotRedirected } from "../site/plain-http.ts";
 import type { NoResponse, SeenResponse, SiteRequest } from "../site/response.ts";
 import { isChallenged, ZONE_SIGNS } from "../site/zone-signs.ts";
-import { type CheckResult, ok, unsettled, warning } from "./check-result.ts";
+import { type CheckResult, inconclusive, ok, warning } from "./check-result.ts";
 
 const CHECK = "plain HTTP";
 /** A made-up ACME challenge. No server has its token, so a 404 from the origin shows that challenges get through. */
@@ -20,8 +20,10 @@ export async function checkPlainHttp(
   const server = new URL(url).origin;
   const response = await get({ server, path: page.pathname, headers: {} });
   if (!("status" in response))
-    return [unsettled(CHECK, `this machine cannot reach ${url}: ${response.clause}`, "Run this where port 80 is open")];
-  if (isChallenged(response)) return [unsettled(CHECK, ZONE_SIGNS.challenge.finding, ZONE_SIGNS.challenge.advice)];
+    return [
+      inconclusive(CHECK, `this machine cannot reach ${url}: ${response.clause}`, "Run this where port 80 is open"),
+    ];
+  if (isChallenged(response)) return [inconclusive(CHECK, ZONE_SIGNS.challenge.finding, ZONE_SIGNS.challenge.advice)];
   const error = whyNotRedirected(url, response);
   const result = error === undefined ? ok(CHECK, `${url} redirects to https`) : warning(CHECK, error, REDIRECT_ADVICE);
   const token = await get({ server, path: CHALLENGE_PATH, headers: {} });

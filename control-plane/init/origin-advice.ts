@@ -131,8 +131,8 @@ function openQuestion(
   origin: OriginAdvice["origin"],
 ): { readonly text: string; readonly isUrgent: boolean } | undefined {
   const { host, door, seen } = survey;
-  const isSettled = origin.originHeader !== undefined || [door, aliasOf(door)].includes(origin.host ?? "");
-  if (isSettled || survey.hasOnlyFiles || (origin.host === "client" && makesAddressesFromHost(survey, site)))
+  const isChosen = origin.originHeader !== undefined || [door, aliasOf(door)].includes(origin.host ?? "");
+  if (isChosen || survey.hasOnlyFiles || (origin.host === "client" && makesAddressesFromHost(survey, site)))
     return undefined;
   const hasAccounts = seen.some(hasLogin);
   if (origin.host === "client") {

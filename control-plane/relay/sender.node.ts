@@ -68,7 +68,7 @@ export class Sender {
     if (room.kind === "refused") await pause(secondsUntil(room.bucket, RATE, batch.length) * 1000);
     while (!signal.aborted) {
       const { outcome, retryAfterMillis } = await this.#call(batch, body);
-      if (outcome.kind === "delivered" || outcome.kind === "refused") return this.#settle(batch, outcome);
+      if (outcome.kind === "delivered" || outcome.kind === "refused") return this.#finish(batch, outcome);
       if (signal.aborted) return;
       const text = `Not purged yet: ${summaryOf(batch)}. ${backlog.unsent} unsent in all. Reason: ${outcome.detail}`;
       log({ kind: "failed", text });
@@ -81,7 +81,7 @@ export class Sender {
     }
   }
 
-  #settle(batch: Batch, outcome: Extract<Outcome, { kind: "delivered" | "refused" }>): void {
+  #finish(batch: Batch, outcome: Extract<Outcome, { kind: "delivered" | "refused" }>): void {
     const { backlog, log, now, onProgress } = this.#ports;
     this.#failures = 0;
     if (outcome.kind === "delivered") {

@@ -35,7 +35,7 @@ export type { CacheReport, CdnOptions, Control, OriginRequest, TestPurge };
  */
 const BEFORE_REQUEST_MILLIS = 2_000;
 /** How long `cached` and `originRequests` wait for fills in progress, before they throw. */
-const SETTLED_MILLIS = 30_000;
+const FILLS_TIMEOUT_MILLIS = 30_000;
 /**
  * The maximum number of requests that a cacheable page needs for a hit: a scout, a fill, three comparisons of a cookie,
  * and the hit.
@@ -261,7 +261,7 @@ class RunningCdn<Env> implements Cdn<Env> {
     const { since } = optionsOf<OriginRequestsOptions>(method, options, ["since"]);
     if (since !== undefined && !this.#marks.has(since))
       throw wrongArgument(method, "the result of this CDN's `await cdn.mark()` in since", since);
-    await this.#settle();
+    await this.#waitForFills();
     const all = (await this.#launcher.call({ kind: "origin-requests" })).slice(since?.originRequests);
     const wanted = url && url.pathname + url.search;
     return all.filter((sent) => wanted === undefined || sent.path === wanted || sent.path.startsWith(`${wanted}?`));
@@ -381,7 +381,7 @@ class RunningCdn<Env> implements Cdn<Env> {
         throw new Error(withDocumentPaths([remedy === undefined ? why : `${why} ${remedy}`, ...advice].join("\n")));
       }
       await response.arrayBuffer();
-      await this.#settle();
+      await this.#waitForFills();
     }
   }
 
@@ -400,12 +400,12 @@ class RunningCdn<Env> implements Cdn<Env> {
    * together do not wait.
    */
   async #awaitEarlier(): Promise<void> {
-    await this.#launcher.call({ kind: "settle", timeoutMillis: this.#open === 0 ? BEFORE_REQUEST_MILLIS : 0 });
+    await this.#launcher.call({ kind: "waitForFills", timeoutMillis: this.#open === 0 ? BEFORE_REQUEST_MILLIS : 0 });
   }
 
-  async #settle(): Promise<void> {
-    if ((await this.#launcher.call({ kind: "settle", timeoutMillis: SETTLED_MILLIS })) === "settled") return;
+  async #waitForFills(): Promise<void> {
+    if ((await this.#launcher.call({ kind: "waitForFills", timeoutMillis: FILLS_TIMEOUT_MILLIS })) === "idle") return;
     const advice = "Let the origin end its responses, and read or cancel the bodies of large ones.";
-    throw new Error(`After ${SETTLED_MILLIS / 1_000} s, Meridian still waits for a response. ${advice}`);
+    throw new Error(`After ${FILLS_TIMEOUT_MILLIS / 1_000} s, Meridian still waits for a response. ${advice}`);
   }
 }

@@ -12,7 +12,10 @@ const POLL_MILLIS = 10;
  * Waits until no running region has a fill in progress, or returns "busy" after the timeout. The regions must run
  * edge/local/no-timeouts.worker.ts.
  */
-export async function settle(cluster: Cluster, timeoutMillis = Number.POSITIVE_INFINITY): Promise<Results["settle"]> {
+export async function waitForFills(
+  cluster: Cluster,
+  timeoutMillis = Number.POSITIVE_INFINITY,
+): Promise<Results["waitForFills"]> {
   const deadline = performance.now() + timeoutMillis;
   const isFilling = async ({ region }: { readonly region: RegionId }): Promise<boolean> => {
     const { pid, options } = cluster.region(region);
@@ -28,5 +31,5 @@ export async function settle(cluster: Cluster, timeoutMillis = Number.POSITIVE_I
     if (performance.now() >= deadline) return "busy";
     await sleep(POLL_MILLIS);
   }
-  return "settled";
+  return "idle";
 }

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { COMPILE_CACHE } from "../package/locations.node.ts";
 import { advance } from "./advance.node.ts";
-import { settle } from "./fills.node.ts";
+import { waitForFills } from "./fills.node.ts";
 import type { Call, OriginRequest, Question, Reply, Results, StubCall, StubReply } from "./messages.ts";
 import { purgeWithout } from "./missed-purges.node.ts";
 import { recordOriginRequests } from "./origin-log.node.ts";
@@ -59,8 +59,8 @@ async function respond(question: Question): Promise<Results[Question["kind"]]> {
       return cluster.bindingServer?.follow(question.chain);
     case "scheduled":
       return runScheduled(cluster, question.cron, question.time);
-    case "settle":
-      return settle(cluster, question.timeoutMillis);
+    case "waitForFills":
+      return waitForFills(cluster, question.timeoutMillis);
     case "origin-requests":
       return run.originRequests();
     case "advice": {

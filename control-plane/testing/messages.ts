@@ -69,7 +69,7 @@ export type Question =
   | { readonly kind: "binding"; readonly chain: Chain }
   | { readonly kind: "scheduled"; readonly cron: string; readonly time: number }
   /** Waits for the fills under way, for at most `timeoutMillis`. */
-  | { readonly kind: "settle"; readonly timeoutMillis: number }
+  | { readonly kind: "waitForFills"; readonly timeoutMillis: number }
   | { readonly kind: "origin-requests" }
   | { readonly kind: "advice"; readonly probe: Probe }
   | { readonly kind: "advance"; readonly seconds: number }
@@ -87,7 +87,7 @@ export interface Results {
   readonly start: Started;
   readonly binding: Outcome;
   readonly scheduled: unknown;
-  readonly settle: "settled" | "busy";
+  readonly waitForFills: "idle" | "busy";
   readonly "origin-requests": readonly OriginRequest[];
   readonly advice: readonly Advice[];
   readonly advance: unknown;

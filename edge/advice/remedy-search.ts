@@ -151,8 +151,8 @@ function pagesAlone(ofPath: RemediedMisses): RemediedMisses {
 function asMostNeed(all: RemediedMisses): RemediedMisses {
   // If a setting serves the browsers that open a page, the origin need not change for crawlers.
   const ofBrowsers = all.filter(({ one }) => one.miss.acceptsHtml);
-  const isSettled = ofBrowsers.length > 0 && !remediesOf(ofBrowsers).some(isAtOrigin);
-  const ofPath = isSettled ? all.filter(({ remedies }) => !remedies.some(isAtOrigin)) : all;
+  const hasRemedyInSettings = ofBrowsers.length > 0 && !remediesOf(ofBrowsers).some(isAtOrigin);
+  const ofPath = hasRemedyInSettings ? all.filter(({ remedies }) => !remedies.some(isAtOrigin)) : all;
   const atOrigin = ({ remedies }: RemediedMiss): Remedy[] => remedies.filter(isAtOrigin);
   const requestsOf = (alike: RemediedMisses): number => alike.reduce((sum, { one }) => sum + one.requests, 0);
   const kinds = Map.groupBy(ofPath, (member) => `${atOrigin(member).map((remedy) => REMEDIES.indexOf(remedy))}`);

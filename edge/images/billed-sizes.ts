@@ -23,7 +23,7 @@ export interface Disk {
 }
 
 /** Reports the outcome of a charged call; `refused` refunds it. A call that is never reported stays counted. */
-type Settle = (outcome: "made" | "refused") => void;
+type ReportOutcome = (outcome: "made" | "refused") => void;
 
 const rowKeyOf = (size: string): string => `billed-sizes:${hash32(size) % ROWS}`;
 
@@ -40,7 +40,7 @@ export class BilledSizes {
    * Counts a transformation against the daily limit; undefined if it would exceed `perDay`. `size` is a digest of the
    * image and the parameters.
    */
-  charge(size: string, perDay: number): Settle | undefined {
+  charge(size: string, perDay: number): ReportOutcome | undefined {
     if (perDay === 0) return undefined;
     const month = new Date(this.#now()).toISOString().slice(0, "2026-07".length);
     if (this.#rowOf(size, month).includes(size)) return () => undefined;

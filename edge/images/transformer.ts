@@ -211,11 +211,11 @@ export class Transformer {
   async #call(original: Picture, { rendition, perDay }: Job, claim: Claim): Promise<Result> {
     const { service, digest, after } = this.#ports;
     if (isLate(claim)) return "slow";
-    const settle = this.#billed.charge(shortHash(`${digest(original.bytes)} ${original.type} ${rendition}`), perDay);
-    if (settle === undefined) return "per-day";
+    const report = this.#billed.charge(shortHash(`${digest(original.bytes)} ${original.type} ${rendition}`), perDay);
+    if (report === undefined) return "per-day";
     const made = await waitFor(service(original, rendition), claim.left(), after);
     if (made === undefined) return "slow";
-    settle(made === "refused" ? "refused" : "made");
+    report(made === "refused" ? "refused" : "made");
     if (typeof made === "string") return "failed";
     const isSmaller = made.bytes.byteLength < original.bytes.byteLength;
     return isSmaller ? { ...made, outcome: "made" } : { ...original, outcome: "not-smaller" };

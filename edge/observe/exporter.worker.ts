@@ -83,13 +83,13 @@ export class Exporter<Settings> {
       const delivery = await this.#kind
         .deliver(batch, settings, env)
         .catch((problem): Delivery => ({ kind: "failed", problem: `${problem}` }));
-      this.#settle(batch, delivery, region);
+      this.#finish(batch, delivery, region);
       if (delivery.kind === "failed") return;
     }
     this.#busyUntil = Number.NEGATIVE_INFINITY;
   }
 
-  #settle(batch: LineBatch, delivery: Delivery, region: RegionId): void {
+  #finish(batch: LineBatch, delivery: Delivery, region: RegionId): void {
     const { name } = this.#kind;
     const lines = batch.lines.length;
     this.#count(region, "dropped", this.#buffer.takeDropped());

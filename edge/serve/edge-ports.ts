@@ -11,7 +11,7 @@ import type { ReportPorts } from "../changes/edge-change.ts";
 import type { CrowdPorts } from "../coalescing/crowd.ts";
 import type { HeadersList } from "../http/headers-list.ts";
 import type { RecordedRequest, RecordedResponse } from "../observe/record.ts";
-import type { Admitted, AdmittedRequest, Arrival, RefusedRequest, SettledRequest } from "../request/admit.ts";
+import type { Admitted, AdmittedRequest, Arrival, PreparedRequest, RefusedRequest } from "../request/admit.ts";
 import type { ShardId } from "../ring/known-rings.ts";
 import type { JoinPorts } from "../segments/join.ts";
 import type {
@@ -46,7 +46,7 @@ export interface ShardCall extends ProbeOptions {
 export interface EdgePorts extends VersionPorts, CrowdPorts, ReportPorts, JoinPorts {
   actions(): BeforePorts;
   /** Reads the request's body if the cache needs it. Any other body is left to be streamed to the origin. */
-  settle(admitted: Admitted, headers: HeadersList): Promise<SettledRequest | RefusedRequest>;
+  prepare(admitted: Admitted, headers: HeadersList): Promise<PreparedRequest | RefusedRequest>;
   /** Sends a request to a shard. The request's context limits the wait for the response's headers. */
   fetchFromShard(to: ShardId, request: TierRequest, call: ShardCall): Promise<CallResult<UpstreamResponse>>;
   /** Requests a new lease from a shard. Undefined if there is no response in time. */

@@ -57,7 +57,7 @@ type BreakerState =
  */
 export type Readiness = "ready" | "due" | "resting";
 
-/** Permission for one request; pass it to `settle` with the result, exactly once. */
+/** Permission for one request; pass it to `recordResult` with the result, exactly once. */
 export interface Approval {
   readonly kind: "approval";
   readonly generation: number;
@@ -145,7 +145,7 @@ export class Breaker {
    * Records the result of an approved request. `part` is the part of the site that failed; without a part, the whole
    * origin failed. Returns whether the breaker opened or closed.
    */
-  settle(
+  recordResult(
     approval: Approval,
     result: BreakerResult,
     now: EpochMillis,

@@ -118,7 +118,7 @@ export class OriginHealth {
         own.hasFailedCheck = false;
         this.#failedChecks.clear();
       }
-      if (permit.kind === "permit") permit.settle(isErrorPage ? "failure" : result, this.#now(), part);
+      if (permit.kind === "permit") permit.recordResult(isErrorPage ? "failure" : result, this.#now(), part);
     };
   }
 }

@@ -33,11 +33,15 @@ interface Row {
   mayProbeAt: number;
 }
 
-/** Permission for one request. Call `settle` once; it returns whether the origin-wide breaker opened or closed. */
+/** Permission for one request. Call `recordResult` once; it returns whether the origin-wide breaker opened or closed. */
 export interface Permit {
   readonly kind: "permit";
   readonly isProbe: boolean;
-  readonly settle: (result: BreakerResult, now: EpochMillis, part: string | undefined) => ReturnType<Breaker["settle"]>;
+  readonly recordResult: (
+    result: BreakerResult,
+    now: EpochMillis,
+    part: string | undefined,
+  ) => ReturnType<Breaker["recordResult"]>;
 }
 
 /** The hosts and clients whose requests have failed since the last response. */
@@ -88,13 +92,13 @@ export class HostBreakers {
     return {
       kind: "permit",
       isProbe: common.kind === "approval" && this.state === "half-open",
-      settle: (result, at, part) => {
+      recordResult: (result, at, part) => {
         const hasResponded = result === "success" || result === "checked";
         if (hasResponded) this.#failures = undefined;
         if (result === "failure") this.#addFailure(requester);
         if (result !== "abandoned") row.isWorking = hasResponded;
-        row.breaker.settle(own, result, at, part);
-        if (common.kind === "approval") return this.#common.settle(common, result, at, part);
+        row.breaker.recordResult(own, result, at, part);
+        if (common.kind === "approval") return this.#common.recordResult(common, result, at, part);
         return hasResponded ? this.#common.close() : "unchanged";
       },
     };

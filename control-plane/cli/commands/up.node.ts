@@ -65,13 +65,13 @@ export function register(program: Command): void {
 async function up(options: UpOptions): Promise<void> {
   const display = createDisplay(options.json === true);
   // Imported here, so that the other commands do not load a runtime that they never use.
-  const [{ launchRun, settle }, { CannotLaunch }, { ownOrExample, DEFAULT_CONFIG }, state] = await Promise.all([
+  const [{ launchRun, planOf }, { CannotLaunch }, { ownOrExample, DEFAULT_CONFIG }, state] = await Promise.all([
     import("../../local/launcher.node.ts"),
     import("../../local/state/cannot-launch.ts"),
     import("../../local/prepare/configuration.node.ts"),
     import("../../local/state/state-folder.node.ts"),
   ]);
-  const [{ loadSource }, { bundleSource }, { settleAtStart }, { Follower, settingsOf }] = await Promise.all([
+  const [{ loadSource }, { bundleSource }, { applyNewerAtStart }, { Follower, settingsOf }] = await Promise.all([
     import("../../local/sources/config-source.node.ts"),
     import("../../local/sources/worker-source.node.ts"),
     import("../../local/watch/file-version.node.ts"),
@@ -97,8 +97,8 @@ async function up(options: UpOptions): Promise<void> {
       ...first,
       bundle: (_entry, _file, options) => bundleSource(configFile, worker, options),
       beforeOpening: async (cluster) => {
-        const file = { settings: settingsOf(settle(first)), savedAt: lastSaved(loaded.stamps) };
-        for (const text of await settleAtStart(cluster, file, start)) display.event({ kind: "notice", text });
+        const file = { settings: settingsOf(planOf(first)), savedAt: lastSaved(loaded.stamps) };
+        for (const text of await applyNewerAtStart(cluster, file, start)) display.event({ kind: "notice", text });
       },
     });
     const run = await Promise.race([starting, stop.wanted.then(() => undefined)]);

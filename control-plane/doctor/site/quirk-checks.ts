@@ -76,8 +76,8 @@ const OF_CACHEABLE: readonly string[] = ["compared", "fill-differs"];
 /** Whether Meridian would serve the same cached response regardless of the request header `header`. */
 function isSharedAcross(header: string, { observed: { plan, through } }: Sample): boolean {
   const { variantHeaders, key, actions } = plan.route;
-  const settled = [...variantHeaders, ...key.headers, ...(actions?.request?.remove ?? [])];
-  if (settled.some((name) => name.toLowerCase() === header)) return false;
+  const handled = [...variantHeaders, ...key.headers, ...(actions?.request?.remove ?? [])];
+  if (handled.some((name) => name.toLowerCase() === header)) return false;
   return through
     .flat()
     .map(missCauseOf)

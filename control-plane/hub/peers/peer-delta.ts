@@ -32,13 +32,13 @@ export type ExchangeScope = "recent" | "all";
  * `settled`: old enough that the broadcast should have arrived. With many hubs, each forwards everything new.
  */
 export function vectorToSend(
-  { hub, vector, settled }: Ledger,
+  { hub, vector, spread }: Ledger,
   others: readonly RegionId[],
   scope: ExchangeScope,
 ): Vector {
   if (!areFew(others.length)) return vector;
   const own = { [hub]: vector[hub] ?? 0 };
-  return scope === "recent" ? own : { ...settled, ...own };
+  return scope === "recent" ? own : { ...spread, ...own };
 }
 
 /**

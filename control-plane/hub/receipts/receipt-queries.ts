@@ -25,7 +25,7 @@ interface QueryBatch {
   /** How long the region may delay its response. */
   within: Millis;
   readonly responded: Promise<boolean>;
-  readonly settle: (responded: boolean) => void;
+  readonly resolve: (responded: boolean) => void;
 }
 
 interface Queue {
@@ -83,7 +83,7 @@ export class ReceiptQueries {
     const responded = await this.#request(queue.region, batch);
     queue.isQuerying = false;
     if (queue.kind === "held") this.#held--;
-    batch.settle(responded);
+    batch.resolve(responded);
     this.#start();
   }
 
@@ -110,6 +110,6 @@ export class ReceiptQueries {
 }
 
 function newBatch(): QueryBatch {
-  const { promise: responded, resolve: settle } = Promise.withResolvers<boolean>();
-  return { dots: new Map(), within: millis(0), responded, settle };
+  const { promise: responded, resolve } = Promise.withResolvers<boolean>();
+  return { dots: new Map(), within: millis(0), responded, resolve };
 }

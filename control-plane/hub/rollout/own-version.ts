@@ -22,7 +22,7 @@ import type { OwnVersion, Usable } from "./messages.ts";
 /** The configuration versions that the logged decisions assign to the regions. */
 export interface DecidedVersions {
   /** The version of every region that runs no canary. */
-  readonly settled: VersionId;
+  readonly stable: VersionId;
   /** Each region's version. Regions on the compiled configuration are absent. */
   readonly versions: ActiveVersions;
 }
@@ -41,13 +41,13 @@ export function decidedVersions(
   const inEffect = ({ version, compiled: from }: ActivationEvent): VersionId =>
     from === compiled ? version : COMPILED;
   const forAll = activationForAll(membership);
-  const settled = forAll === undefined ? COMPILED : inEffect(forAll);
+  const stable = forAll === undefined ? COMPILED : inEffect(forAll);
   const versions = regions.flatMap((region) => {
     const decision = activations.get(region);
-    const version = decision?.trialSeconds === undefined ? settled : inEffect(decision);
+    const version = decision?.trialSeconds === undefined ? stable : inEffect(decision);
     return version === COMPILED ? [] : [[region, version] as const];
   });
-  return { settled, versions: Object.fromEntries(versions) };
+  return { stable, versions: Object.fromEntries(versions) };
 }
 
 interface OwnVersionContext {

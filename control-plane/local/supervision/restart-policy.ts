@@ -16,7 +16,7 @@ const RESTART_PAUSE_MAX_MILLIS = 8_000;
  */
 export const RESTARTS_IN_A_ROW = 5;
 /** After running for this long, a process's count of losses is reset. */
-export const SETTLED_AFTER_MILLIS = 60_000;
+export const STABLE_AFTER_MILLIS = 60_000;
 
 /** A process's state. `losses` counts how often in a row it exited by itself or did not start. */
 export type Supervision =
@@ -58,8 +58,8 @@ export function supervise(state: Supervision, occurrence: Occurrence, now: Milli
 
 function afterLoss(state: Supervision, now: Millis): Supervision {
   if (state.kind !== "running" && state.kind !== "starting") return state;
-  const isSettled = state.kind === "running" && now - state.since >= SETTLED_AFTER_MILLIS;
-  const losses = isSettled ? 1 : state.losses + 1;
+  const isStable = state.kind === "running" && now - state.since >= STABLE_AFTER_MILLIS;
+  const losses = isStable ? 1 : state.losses + 1;
   if (losses > RESTARTS_IN_A_ROW) return { kind: "failed", losses };
   return { kind: "waiting", losses, pause: pauseAfter(losses) };
 }

@@ -15,7 +15,7 @@ import {
   type LaunchOptions,
   othersOrigins,
   type Plan,
-  settle,
+  planOf,
   usePlan,
   withCode,
   writtenInRun,
@@ -100,7 +100,7 @@ export class Follower {
     const before = run.plan;
     const source = await this.#load();
     if (source === undefined) return undefined;
-    const plan = { ...settle(this.#optionsFor(source, this.#file, before)), declared: before.declared };
+    const plan = { ...planOf(this.#optionsFor(source, this.#file, before)), declared: before.declared };
     const notice = (text: string): void => plan.onEvent({ kind: "notice", text });
     const settings = settingsOf(plan);
     let paths = differences(settingsOf(before), settings).map(({ path }) => path);

@@ -15,7 +15,7 @@ describe("work in flight", () => {
   test("is found by its key until it ends", () => {
     const underWay = inFlight();
     const a = work("a");
-    underWay.list(a, "k");
+    underWay.register(a, "k");
     expect(underWay.find("k")).toBe(a);
     underWay.end(a);
     expect(underWay.find("k")).toBeUndefined();
@@ -25,7 +25,7 @@ describe("work in flight", () => {
   test("is not found while its owner says that it must not be joined", () => {
     const underWay = inFlight();
     const a = work("a");
-    underWay.list(a, "k");
+    underWay.register(a, "k");
     a.joinable = false;
     expect(underWay.find("k")).toBeUndefined();
     expect(underWay.size).toBe(1);
@@ -35,8 +35,8 @@ describe("work in flight", () => {
     for (const first of ["old", "new"] as const) {
       const underWay = inFlight();
       const [old, newer] = [work("old"), work("new")];
-      underWay.list(old, "k");
-      underWay.list(newer, "k");
+      underWay.register(old, "k");
+      underWay.register(newer, "k");
       expect(underWay.find("k")).toBe(newer);
       underWay.end(first === "old" ? old : newer);
       expect(underWay.find("k")).toBe(first === "old" ? newer : undefined);
@@ -48,7 +48,7 @@ describe("work in flight", () => {
   test("is found under each of its keys, and under none once it has ended", () => {
     const underWay = inFlight();
     const a = work("a");
-    for (const key of ["k", "k with Accept-Language", "k with both"]) underWay.list(a, key);
+    for (const key of ["k", "k with Accept-Language", "k with both"]) underWay.register(a, key);
     expect(underWay.size).toBe(1);
     expect(underWay.find("k with both")).toBe(a);
     underWay.end(a);
@@ -58,10 +58,10 @@ describe("work in flight", () => {
   test("counts towards the limit whether it can be found or not", () => {
     const underWay = inFlight(3);
     const [a, b, c] = [work("a"), work("b"), work("c")];
-    underWay.list(a, "k");
-    underWay.list(b, "k");
+    underWay.register(a, "k");
+    underWay.register(b, "k");
     expect(underWay.isFull).toBe(false);
-    underWay.add(c);
+    underWay.registerUnkeyed(c);
     expect(underWay.isFull).toBe(true);
     expect([...underWay]).toEqual([a, b, c]);
     underWay.end(a);
@@ -71,9 +71,9 @@ describe("work in flight", () => {
   test("may be ended twice", () => {
     const underWay = inFlight();
     const a = work("a");
-    underWay.list(a, "k");
+    underWay.register(a, "k");
     underWay.end(a);
-    underWay.list(work("b"), "k");
+    underWay.register(work("b"), "k");
     underWay.end(a);
     expect(underWay.find("k")?.name).toBe("b");
   });

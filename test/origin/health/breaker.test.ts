@@ -13,10 +13,10 @@ function approval(breaker: Breaker, time: number): Approval {
   if (decision.kind === "open") throw new Error("expected an approval");
   return decision;
 }
-const fail = (breaker: Breaker, time: number) => breaker.settle(approval(breaker, time), "failure", at(time));
+const fail = (breaker: Breaker, time: number) => breaker.recordResult(approval(breaker, time), "failure", at(time));
 
 const failAt = (breaker: Breaker, time: number, part: string) =>
-  breaker.settle(approval(breaker, time), "failure", at(time), part);
+  breaker.recordResult(approval(breaker, time), "failure", at(time), part);
 
 describe("one failing page", () => {
   test("never opens the breaker, however often it is requested", () => {
@@ -35,7 +35,7 @@ describe("one failing page", () => {
   test("is forgotten after the success of any other", () => {
     const breaker = breakerOf(3);
     for (const part of ["a", "b", "a", "b"]) failAt(breaker, 0, part);
-    breaker.settle(approval(breaker, 0), "success", at(0));
+    breaker.recordResult(approval(breaker, 0), "success", at(0));
     expect(failAt(breaker, 0, "c")).toBe("unchanged");
   });
 
@@ -78,7 +78,7 @@ describe("a breaker", () => {
   test("starts counting again after a success", () => {
     const breaker = breakerOf(2);
     fail(breaker, 0);
-    breaker.settle(approval(breaker, 0), "success", at(0));
+    breaker.recordResult(approval(breaker, 0), "success", at(0));
     expect(fail(breaker, 0)).toBe("unchanged");
     expect(fail(breaker, 0)).toBe("opened");
   });
@@ -86,7 +86,7 @@ describe("a breaker", () => {
   test("counts a cancelled request neither as a failure nor as a success", () => {
     const breaker = breakerOf(2);
     fail(breaker, 0);
-    breaker.settle(approval(breaker, 0), "abandoned", at(0));
+    breaker.recordResult(approval(breaker, 0), "abandoned", at(0));
     expect(fail(breaker, 0)).toBe("opened");
   });
 
@@ -102,9 +102,9 @@ describe("a breaker", () => {
   test("closes when the probe succeeds and stays open for the whole time again when it fails", () => {
     const breaker = breakerOf(1);
     fail(breaker, 0);
-    expect(breaker.settle(approval(breaker, 1000), "failure", at(1200))).toBe("opened");
+    expect(breaker.recordResult(approval(breaker, 1000), "failure", at(1200))).toBe("opened");
     expect(breaker.acquire(at(2199)).kind).toBe("open");
-    breaker.settle(approval(breaker, 2200), "success", at(2300));
+    breaker.recordResult(approval(breaker, 2200), "success", at(2300));
     expect(breaker.state).toBe("closed");
   });
 
@@ -112,7 +112,7 @@ describe("a breaker", () => {
     const breaker = breakerOf(3);
     for (const part of ["a", "b"]) {
       failAt(breaker, 0, part);
-      breaker.settle(approval(breaker, 0), "checked", at(0));
+      breaker.recordResult(approval(breaker, 0), "checked", at(0));
     }
     expect(failAt(breaker, 0, "c")).toBe("opened");
   });
@@ -120,27 +120,27 @@ describe("a breaker", () => {
   test("opens at the next failure if only a check has closed it, and as usual after a success", () => {
     const breaker = breakerOf(3);
     for (const part of ["a", "b", "c"]) failAt(breaker, 0, part);
-    expect(breaker.settle(approval(breaker, 1000), "checked", at(1000))).toBe("closed");
+    expect(breaker.recordResult(approval(breaker, 1000), "checked", at(1000))).toBe("closed");
     expect(failAt(breaker, 1000, "a")).toBe("opened");
-    breaker.settle(approval(breaker, 2000), "checked", at(2000));
-    breaker.settle(approval(breaker, 2000), "success", at(2000));
+    breaker.recordResult(approval(breaker, 2000), "checked", at(2000));
+    breaker.recordResult(approval(breaker, 2000), "success", at(2000));
     expect(failAt(breaker, 2000, "a")).toBe("unchanged");
   });
 
   test("starts counting again after a check if the connection had failed", () => {
     const breaker = breakerOf(2);
     fail(breaker, 0);
-    breaker.settle(approval(breaker, 0), "checked", at(0));
+    breaker.recordResult(approval(breaker, 0), "checked", at(0));
     expect(fail(breaker, 0)).toBe("unchanged");
     expect(fail(breaker, 0)).toBe("opened");
-    breaker.settle(approval(breaker, 1000), "checked", at(1000));
+    breaker.recordResult(approval(breaker, 1000), "checked", at(1000));
     expect(fail(breaker, 1000)).toBe("unchanged");
   });
 
   test("lets the next request probe at once when a probe is cancelled", () => {
     const breaker = breakerOf(1);
     fail(breaker, 0);
-    breaker.settle(approval(breaker, 1000), "abandoned", at(1001));
+    breaker.recordResult(approval(breaker, 1000), "abandoned", at(1001));
     expect(breaker.acquire(at(1001)).kind).toBe("approval");
   });
 
@@ -149,12 +149,12 @@ describe("a breaker", () => {
     const slow = approval(breaker, 0);
     const slower = approval(breaker, 0);
     fail(breaker, 0);
-    expect(breaker.settle(slow, "success", at(10))).toBe("unchanged");
+    expect(breaker.recordResult(slow, "success", at(10))).toBe("unchanged");
     expect(breaker.state).toBe("open");
     const probe = approval(breaker, 1000);
-    breaker.settle(slower, "failure", at(1001));
+    breaker.recordResult(slower, "failure", at(1001));
     expect(breaker.state).toBe("half-open");
-    breaker.settle(probe, "success", at(1002));
+    breaker.recordResult(probe, "success", at(1002));
     expect(breaker.state).toBe("closed");
   });
 
@@ -166,7 +166,7 @@ describe("a breaker", () => {
 
   test("has at most one probe in flight and recovers with the origin, in any sequence", async () => {
     const action = fc.record({
-      kind: fc.constantFrom("ask", "settle"),
+      kind: fc.constantFrom("ask", "recordResult"),
       pass: fc.nat(600),
       result: fc.constantFrom("success" as const, "failure" as const, "abandoned" as const),
     });
@@ -189,13 +189,13 @@ describe("a breaker", () => {
             const settled = approvals.shift();
             if (settled === undefined) continue;
             const before = breaker.state;
-            breaker.settle(settled, result, at(now));
+            breaker.recordResult(settled, result, at(now));
             if (before === "half-open" && breaker.state !== "half-open") probes = 0;
           }
         }
-        for (const left of approvals) breaker.settle(left, "abandoned", at(now));
+        for (const left of approvals) breaker.recordResult(left, "abandoned", at(now));
         // The origin works again: a request passes within one open period, and its success closes the breaker.
-        breaker.settle(approval(breaker, now + 1000), "success", at(now + 1000));
+        breaker.recordResult(approval(breaker, now + 1000), "success", at(now + 1000));
         expect(breaker.state).toBe("closed");
       }),
     );

@@ -6,7 +6,7 @@ import { millis } from "../../../../config/runtime/units.ts";
 import {
   type Occurrence,
   RESTARTS_IN_A_ROW,
-  SETTLED_AFTER_MILLIS,
+  STABLE_AFTER_MILLIS,
   type Supervision,
   supervise,
 } from "../../../../control-plane/local/supervision/restart-policy.ts";
@@ -69,8 +69,8 @@ describe("a process", () => {
   });
 
   test.each([
-    ["just settled", SETTLED_AFTER_MILLIS, 1],
-    ["not settled yet", SETTLED_AFTER_MILLIS - 1, 4],
+    ["just stable", STABLE_AFTER_MILLIS, 1],
+    ["not stable yet", STABLE_AFTER_MILLIS - 1, 4],
   ])("that ran and had %s counts its losses accordingly", (_, ran, losses) => {
     const running: Supervision = { kind: "running", losses: 3, since: NOW };
     expect(supervise(running, "lost", millis(NOW + ran))).toMatchObject({ kind: "waiting", losses });

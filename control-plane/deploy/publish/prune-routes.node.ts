@@ -20,7 +20,7 @@ export const isLeftToDashboard = (settings: PlatformSettings): boolean =>
  * Removes the Worker's routes that wrangler.toml does not list. Without a `routes` or `route` setting, it removes
  * nothing.
  */
-export async function settleRoutes(
+export async function pruneRoutes(
   account: Account,
   settings: PlatformSettings,
   { hosts: before, wasLive }: { readonly hosts: AccountHosts; readonly wasLive: boolean },
