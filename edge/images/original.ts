@@ -17,7 +17,7 @@ import { bornAtOfResponse } from "../upstream/origin-response.ts";
 /** The response with an image as the origin sends it, before any resizing. */
 export type Original = Pick<UpstreamResponse, "status" | "headers" | "body" | "meta" | "requestAt" | "responseAt">;
 
-export type Objection = "status" | "private" | "no-transform" | "type" | "not-asked" | "too-large" | "settling";
+export type Unsuitable = "status" | "private" | "no-transform" | "type" | "not-asked" | "too-large" | "settling";
 
 interface Wanted {
   readonly url: string;
@@ -28,7 +28,7 @@ interface Wanted {
 }
 
 /** Why no rendition can be made of this response; undefined if one can. */
-export function objectionTo(original: Original, { url, route, policy, rendition }: Wanted): Objection | undefined {
+export function whyUnsuitable(original: Original, { url, route, policy, rendition }: Wanted): Unsuitable | undefined {
   const { status, headers, meta, body } = original;
   if (status !== 200) return "status";
   const freshness = freshnessOf(original, policy);

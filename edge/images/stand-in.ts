@@ -17,7 +17,7 @@ import { FAILURES } from "../tier/failures.ts";
 import type { UpstreamResponse } from "../tier/tier.ts";
 import { IMAGE_LIMITS } from "./limits.ts";
 import type { Original } from "./original.ts";
-import { afterScout, objectionToScout, scoutFor } from "./scout.ts";
+import { afterScout, scoutFor, whyNoRendition } from "./scout.ts";
 
 /**
  * The temporary reasons for serving an original instead of a rendition. Only these shorten the browser's TTL: after a
@@ -83,7 +83,7 @@ export function markImage(headers: HeadersList, image: ImageChoice, given: Origi
 
 function whyOriginal(image: ImageChoice, given: Original): ImageReason | undefined {
   if (image.kind === "rendition") return reasonIn(given.headers);
-  return image.kind === "scout" ? (objectionToScout(image, given, "own") ?? "unavailable") : image.reason;
+  return image.kind === "scout" ? (whyNoRendition(image, given, "visitor") ?? "unavailable") : image.reason;
 }
 
 const PROLONGING = /^(?:max-age|s-maxage|stale-while-revalidate|immutable)\b/i;

@@ -20,7 +20,7 @@ import type { SegmentResult } from "./segment-response.ts";
 import { SegmentStore } from "./segment-store.ts";
 import { StreamingBodies } from "./streaming-bodies.ts";
 import { UnsteadyObjects } from "./unsteady-objects.ts";
-import { type ObjectRequest, type SegmentPorts, wantedOf, withIndex } from "./wanted-segment.ts";
+import { type ObjectRequest, type SegmentPorts, wantedSegment, withIndex } from "./wanted-segment.ts";
 
 export interface LargePorts extends OwnerPorts {
   /** Fetches from the next tier without first trying the key's earlier owner, which has no whole bodies. */
@@ -57,7 +57,7 @@ export class LargeObjects {
     manifest: Manifest,
     { response, covered, isUnranged }: { response: UpstreamResponse; covered: ByteRange; isUnranged: boolean },
   ): void {
-    const wanted = wantedOf(object, { ...segmentsOfManifest(manifest), index: 0 });
+    const wanted = wantedSegment(object, { ...segmentsOfManifest(manifest), index: 0 });
     const above = response.meta?.head;
     if (above?.arrivingUpTo !== undefined) this.#bodies.markAbove(wanted, above.arrivingUpTo);
     // If the next tier sent a manifest, the segments' owners fetch from that tier, so the body stays unopened.
@@ -75,7 +75,7 @@ export class LargeObjects {
   metaOf(shardRequest: ShardRequest, manifest: Manifest, ttl: Millis): ManifestMeta {
     const segments = segmentsOfManifest(manifest);
     this.unsteady.noteReleased(shardRequest.url, segments);
-    const arrivingUpTo = this.#bodies.arrivingUpTo(wantedOf(shardRequest, { ...segments, index: 0 }));
+    const arrivingUpTo = this.#bodies.arrivingUpTo(wantedSegment(shardRequest, { ...segments, index: 0 }));
     return { segments, arrivingUpTo, details: { ttl, ...detailsOf(shardRequest) } };
   }
 
@@ -88,7 +88,7 @@ export class LargeObjects {
   }
 
   async serve(shardRequest: ShardRequest, { headSeen, ...segment }: SegmentRequest): Promise<SegmentResult> {
-    const wanted = wantedOf(shardRequest, segment);
+    const wanted = wantedSegment(shardRequest, segment);
     const result = await (segment.fromWhole === undefined ? this.#owner : this.#bodies).serve(wanted);
     if (headSeen === undefined || result.kind !== "segment") return result;
     // 1. The manifest is released under a lease, and its first segment is requested.
@@ -102,7 +102,7 @@ export class LargeObjects {
 
   /** Returns the `indexes` whose segments this shard stores. `segment` only identifies the object. */
   storedAmong(request: ObjectRequest, segment: SegmentRequest, indexes: readonly number[]): readonly number[] {
-    const any = wantedOf(request, segment);
+    const any = wantedSegment(request, segment);
     return indexes.filter((index) => this.#store.has(withIndex(any, index)));
   }
 }

@@ -1,6 +1,7 @@
-// A request for a segment with everything derived from it, and what a shard needs to serve that request. All clients
-// share a segment, so the request keeps the headers that select the representation and drops those that belong to one
-// client.
+// A large file is cached in *segments*: byte ranges of equal size, each with a cache key of its own. `WantedSegment`
+// describes one segment that a shard must serve: its key, the purges that concern it, and the request that fetches it.
+// All clients share a segment. So that request keeps the headers that select the file's variant, and drops those of one
+// client, such as credentials, conditions and its range.
 
 import type { After } from "../../../config/runtime/time/timers.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
@@ -39,14 +40,20 @@ export interface WantedSegment extends CacheKey {
   readonly route: Route;
   readonly visitor: VisitorInfo;
   readonly segment: SegmentRequest;
+  /** The segment's cache key. `key` is the whole file's. */
   readonly id: string;
   /** The key that all segments of one file with one ETag share. */
   readonly setId: string;
   readonly target: PurgeTarget;
 }
 
-export function wantedOf(object: ObjectRequest, segment: SegmentRequest): WantedSegment {
+/** No segment has this index, so a key with it stands for all segments of a file. */
+const ALL_SEGMENTS = -1;
+
+/** Describes one `segment` of the file that a client has requested. */
+export function wantedSegment(object: ObjectRequest, segment: SegmentRequest): WantedSegment {
   const { key, url, forwardPath, route } = object;
+  // Drop the client's credentials, its cache directives, and cookies outside the cache key.
   const { request, visitor } = impersonal(object);
   const { headers, context } = request;
   return {
@@ -58,7 +65,7 @@ export function wantedOf(object: ObjectRequest, segment: SegmentRequest): Wanted
     visitor,
     segment,
     id: segmentKey(key, segment),
-    setId: segmentKey(key, { ...segment, index: -1 }),
+    setId: segmentKey(key, { ...segment, index: ALL_SEGMENTS }),
     target: { ...purgeTarget(url, segment.tags), isImmutable: segment.isImmutable },
   };
 }

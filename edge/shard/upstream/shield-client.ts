@@ -49,7 +49,8 @@ import {
 import type { HandoverOffer, RequestContext } from "../../tier/wire.ts";
 import { rankOf } from "../../upstream/demand.ts";
 import { mayBePrivate, type ProbeOptions, wasTooSlow } from "../../upstream/only-once.ts";
-import { OriginQueue, urgencyToShield } from "../fetch/handover.ts";
+import { OriginQueue } from "../fetch/origin-queue.ts";
+import { urgencyToShield } from "../fetch/urgency.ts";
 import { withBudget } from "../request/shard-request.ts";
 
 /**

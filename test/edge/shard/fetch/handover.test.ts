@@ -3,13 +3,9 @@
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { HeadersList } from "../../../../edge/http/headers-list.ts";
-import {
-  CatchUpAllowance,
-  type FetchPurpose,
-  OriginQueue,
-  urgencyOf,
-  urgencyToShield,
-} from "../../../../edge/shard/fetch/handover.ts";
+import { CatchUpAllowance } from "../../../../edge/shard/fetch/catch-up.ts";
+import { OriginQueue } from "../../../../edge/shard/fetch/origin-queue.ts";
+import { type FetchPurpose, urgencyOf, urgencyToShield } from "../../../../edge/shard/fetch/urgency.ts";
 import type { UpstreamRequest } from "../../../../edge/tier/tier.ts";
 
 interface FetchOptions {
