@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { parseJson } from "../../config/runtime/parse-json.ts";
-import { type Bucket, takeFrom } from "../../config/runtime/time/token-bucket.ts";
+import { TokenBucket } from "../../config/runtime/time/token-bucket.ts";
 import { epochMillis } from "../../config/runtime/units.ts";
 import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import { callApi } from "../client/transport.web.ts";
@@ -116,7 +116,7 @@ class Relay {
   readonly #stopping = new AbortController();
   /** The purges for the next write to disk. `isStored` resolves to whether that write succeeded. */
   #writing: { readonly purges: Purge[]; readonly isStored: Promise<boolean> } | undefined;
-  #lines: Bucket | undefined;
+  readonly #lines = new TokenBucket(REQUEST_LINES);
   #omittedLines = 0;
 
   constructor({ endpoint, log }: RelayOptions, sites: Sites, file: string) {
@@ -174,9 +174,7 @@ class Relay {
 
   /** Logs an event about a single request, subject to `REQUEST_LINES`. */
   note(event: RelayEvent): void {
-    const { kind, bucket } = takeFrom(this.#lines, REQUEST_LINES, now());
-    this.#lines = bucket;
-    if (kind === "refused") this.#omittedLines += 1;
+    if (!this.#lines.take(now())) this.#omittedLines += 1;
     else {
       this.#noteOmitted();
       this.#log(event);

@@ -4,7 +4,7 @@
 
 import { drawOf } from "../../config/runtime/metrics/past-requests.ts";
 import type { TailLine } from "../../config/runtime/metrics/tail.ts";
-import { type Bucket, takeFrom } from "../../config/runtime/time/token-bucket.ts";
+import { TokenBucket } from "../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { type TraceContext, traceOf } from "../request/trace.ts";
 import type { RequestRecord } from "./record.ts";
@@ -28,7 +28,7 @@ export class Sampler {
   #requests = 0;
   #counted = 0;
   #share = 1;
-  #clientTraces: Bucket | undefined;
+  readonly #clientTraces = new TokenBucket(CLIENT_TRACES);
 
   /**
    * The request's weight in `meridian top`, that is, how many requests it represents; 0 if it is not sampled. While
@@ -64,9 +64,7 @@ export class Sampler {
     const context = traceOf(request.received.headers.get("traceparent"), request.requestId, percent);
     if ((context.flags & 1) === 0) return undefined;
     if (context.parentId === undefined) return context;
-    const { kind, bucket } = takeFrom(this.#clientTraces, CLIENT_TRACES, now);
-    this.#clientTraces = bucket;
-    return kind === "taken" ? context : undefined;
+    return this.#clientTraces.take(now) ? context : undefined;
   }
 }
 

@@ -8,7 +8,7 @@
 import { clientNetwork } from "../../config/runtime/geo/ip-network.ts";
 import { shortHash } from "../../config/runtime/hash.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
-import { type Bucket, takeFrom } from "../../config/runtime/time/token-bucket.ts";
+import { TokenBucket } from "../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { HeadersList } from "../http/headers-list.ts";
 import { EDGE_LIMITS } from "../limits.ts";
@@ -89,13 +89,11 @@ const leaveNone = (attempts: readonly HandshakeAttempt[], { client, form }: Hand
 /** What one isolate knows about the handshakes for its most recently used keys. */
 export class Handshakes {
   readonly #keys = new Map<string, KeyState>();
-  #waiting: Bucket | undefined;
+  readonly #waiting = new TokenBucket(WAITING_HANDSHAKES);
 
   /** Whether one more handshake may wait for its turn to be sent to the origin. If so, it is counted. */
   mayWait(now: EpochMillis): boolean {
-    const { kind, bucket } = takeFrom(this.#waiting, WAITING_HANDSHAKES, now);
-    this.#waiting = bucket;
-    return kind !== "refused";
+    return this.#waiting.take(now);
   }
 
   decide(handshake: Handshake, now: EpochMillis): HandshakeVerdict {

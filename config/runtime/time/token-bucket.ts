@@ -1,7 +1,7 @@
 // The token bucket: every rate limit of this product decides with it. A bucket starts full, fills evenly up to its
 // burst, and a request is admitted if the bucket holds its cost. The functions are pure: callers keep the buckets,
-// bound how many there are, and pass the time. A refused request takes nothing, so early retries do not lengthen the
-// wait.
+// bound how many there are, and pass the time. `TokenBucket` keeps a single one. A refused request takes nothing, so
+// early retries do not lengthen the wait.
 
 import { type EpochMillis, type Seconds, seconds } from "../units.ts";
 
@@ -43,3 +43,20 @@ export function takeFrom(before: Bucket | undefined, { burst, perSecond }: Rate,
  */
 export const secondsUntil = (bucket: Bucket, { perSecond }: Rate, amount: number): Seconds =>
   seconds(Math.max(1, Math.ceil((amount - bucket.left - ROUNDING / 2) / perSecond)));
+
+/** One bucket, for a limit that has no key. */
+export class TokenBucket {
+  readonly #rate: Rate;
+  #bucket: Bucket | undefined;
+
+  constructor(rate: Rate) {
+    this.#rate = rate;
+  }
+
+  /** Takes one token. False if the bucket has none. */
+  take(now: EpochMillis): boolean {
+    const { kind, bucket } = takeFrom(this.#bucket, this.#rate, now);
+    this.#bucket = bucket;
+    return kind === "taken";
+  }
+}

@@ -4,7 +4,7 @@
 // Notes are rows with negative ids, which lookups and eviction skip. They have a fixed number of slots, chosen by hash.
 
 import { hash32, shortHash } from "../../../config/runtime/hash.ts";
-import { type Bucket, takeFrom } from "../../../config/runtime/time/token-bucket.ts";
+import { TokenBucket } from "../../../config/runtime/time/token-bucket.ts";
 import { type Bytes, type EpochMillis, KiB } from "../../../config/runtime/units.ts";
 import type { ScoutNote } from "../../sharing/predictor.ts";
 import type { DiskCacheRow, DiskCacheRows } from "./row.ts";
@@ -34,7 +34,7 @@ export class ScoutNotes {
   readonly #slots: number;
   /** By id, the rows that wait for the disk cache's next batch. */
   readonly #unwritten = new Map<number, DiskCacheRow>();
-  #budget: Bucket | undefined;
+  readonly #budget = new TokenBucket(NOTE_RATE);
 
   constructor(rows: DiskCacheRows, capacity: Bytes) {
     this.#rows = rows;
@@ -49,9 +49,7 @@ export class ScoutNotes {
   offer(key: string, note: ScoutNote, now: EpochMillis): boolean {
     const head = JSON.stringify({ keyHash: shortHash(key), at: now, note } satisfies NoteHead);
     if (head.length > NOTE_BYTES) return false;
-    const { kind, bucket } = takeFrom(this.#budget, NOTE_RATE, now);
-    this.#budget = bucket;
-    if (kind === "refused") return false;
+    if (!this.#budget.take(now)) return false;
     const id = this.#idOf(key);
     this.#unwritten.set(id, { id, head, body: undefined });
     return true;

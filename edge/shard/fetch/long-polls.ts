@@ -2,7 +2,7 @@
 // different owners, and each would otherwise send a scout of its own, which doubles a round's wait (sharing/paths.ts).
 // The report is repeated in every round, because an idle shard forgets. A lost message costs one scout.
 
-import { type Bucket, takeFrom } from "../../../config/runtime/time/token-bucket.ts";
+import { TokenBucket } from "../../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { OtherShards } from "../../ring/own-ring.ts";
 import { withoutContent } from "../../sharing/outline.ts";
@@ -15,7 +15,7 @@ const LONG_POLL_REPORT_RATE = { burst: 10, perSecond: 1 } as const;
 export class LongPollReports {
   readonly #others: OtherShards;
   readonly #now: () => EpochMillis;
-  #budget: Bucket | undefined;
+  readonly #budget = new TokenBucket(LONG_POLL_REPORT_RATE);
 
   constructor(others: OtherShards, now: () => EpochMillis) {
     this.#others = others;
@@ -26,10 +26,8 @@ export class LongPollReports {
   send({ whole, url }: ShardRequest, outline: ResponseOutline): void {
     const { ring, tell } = this.#others;
     if (whole.context.tier !== "shard" || !url.includes("?")) return;
-    const { kind, bucket } = takeFrom(this.#budget, LONG_POLL_REPORT_RATE, this.#now());
-    this.#budget = bucket;
     // mutant: long-polls-unreported
-    if (kind === "refused") return;
+    if (!this.#budget.take(this.#now())) return;
     const report = { request: whole, kind: "long-poll", outline: withoutContent(outline) } as const;
     for (const shard of ring.otherShards) tell(shard, report);
   }

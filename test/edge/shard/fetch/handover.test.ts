@@ -1,9 +1,10 @@
 // How long a fetch waits for a connection before its edge takes it over. The shield is in Virginia.
 
 import { expect, test } from "vitest";
+import { TokenBucket } from "../../../../config/runtime/time/token-bucket.ts";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { HeadersList } from "../../../../edge/http/headers-list.ts";
-import { CatchUpAllowance } from "../../../../edge/shard/fetch/catch-up.ts";
+import { CATCH_UP_RATE } from "../../../../edge/shard/fetch/catch-up.ts";
 import { OriginQueue } from "../../../../edge/shard/fetch/origin-queue.ts";
 import { type FetchPurpose, urgencyOf, urgencyToShield } from "../../../../edge/shard/fetch/urgency.ts";
 import type { UpstreamRequest } from "../../../../edge/tier/tier.ts";
@@ -80,8 +81,8 @@ test.each<[string, FetchOptions]>([
   expect(timeoutOf(options, 100)).toBe(0);
 });
 
-test("a shard fetches 64 files after their handovers, and then two a minute", () => {
-  const allowance = new CatchUpAllowance();
+test("a shard fetches 16 files after their handovers, and then two a minute", () => {
+  const allowance = new TokenBucket(CATCH_UP_RATE);
   const takenAt = (now: number) => Array.from({ length: 100 }).filter(() => allowance.take(epochMillis(now))).length;
   expect([0, 29_999, 60_000, 86_400_000].map(takenAt)).toEqual([16, 0, 2, 16]);
 });
