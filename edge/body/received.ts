@@ -46,7 +46,7 @@ export function received(
           buffer = 0;
         };
         const stopTimer = after(silence, () => {
-          // Release the memory here, because the read of a cancelled source may never settle.
+          // Release the memory here, because the read of a cancelled source may never end.
           release();
           source.cancel();
           reject(new Error(`the body paused for ${silence} ms`));

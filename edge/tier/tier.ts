@@ -97,7 +97,7 @@ export interface UpstreamResponse {
   readonly responseAt: EpochMillis;
   readonly timings: ResponseMeta["timings"];
   readonly upgrade?: unknown;
-  /** Settles when the request's slot at the origin's limiter is released (see `OriginResponse`). */
+  /** Resolves when the request's slot at the origin's limiter is released (see `OriginResponse`). */
   readonly busy?: Promise<unknown> | undefined;
   /** The origin that sent the response, if it is not the route's own or the site has replicas. */
   readonly origin?: string;

@@ -81,7 +81,7 @@ export class Shedding {
     if (hasGrown) this.#room ??= 0;
     if (hasGrown || took <= EDGE_LIMITS.queuedMillis) this.#movedAt = now;
     if (this.#room === undefined) return;
-    // A fast response makes room for more than one request, and a slow one for less. So the delay settles at
+    // A fast response makes room for more than one request, and a slow one for less. So the delay levels off at
     // `queuedMillis`.
     this.#room += Math.min(ROOM_MADE, EDGE_LIMITS.queuedMillis / Math.max(1, took));
     // Shedding stops if the room goes unused, or if refusing has not shortened the delay.

@@ -247,7 +247,7 @@ function givenHeaders(command: Command, { header }: DoctorOptions): GivenHeaders
 
 /**
  * Whether the CDN runs on Cloudflare, unlike a local run (which reports no version) or `wrangler dev`. A loopback
- * address does not settle that, because it may be a tunnel.
+ * address does not show that, because it may be a tunnel.
  */
 function isDeployment(api: string, { edge }: Diagnosis): boolean {
   const { hostname } = new URL(api);

@@ -29,7 +29,7 @@ export type ExchangeScope = "recent" | "all";
 /**
  * The vector up to which this hub sends events. With few hubs, the hub that accepts an event broadcasts it. So a hub
  * pushes only its own events. It forwards another hub's event only in a full exchange, and only if the event is
- * `settled`: old enough that the broadcast should have arrived. With many hubs, each forwards everything new.
+ * `spread`: old enough that the broadcast should have arrived. With many hubs, each forwards everything new.
  */
 export function vectorToSend(
   { hub, vector, spread }: Ledger,
