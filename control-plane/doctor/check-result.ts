@@ -34,4 +34,4 @@ export const problem = (check: string, detail: string, advice: string): CheckRes
 });
 /** A warning that a check was inconclusive. */
 export const inconclusive = (check: string, reason: string, advice = "Run this again"): CheckResult =>
-  warning(check, `could not be settled, because ${reason}`, advice);
+  warning(check, `could not be determined, because ${reason}`, advice);

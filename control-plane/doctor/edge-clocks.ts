@@ -22,7 +22,7 @@ export function checkEdgeClocks(readings: readonly ClockReading[]): CheckResult 
       .map((other) => ({ one, other })),
   );
   const inconclusive = (reason: string): CheckResult =>
-    warning(CHECK, `could not be settled, because ${reason}`, `Run this again. ${ONLY_LONG_LEASES}`);
+    warning(CHECK, `could not be determined, because ${reason}`, `Run this again. ${ONLY_LONG_LEASES}`);
   if (readings.length === 0) return inconclusive("no edge told its time");
   if (pairs.length === 0) return inconclusive("no two isolates of one data centre responded");
   const min = Math.max(...pairs.map(({ one, other }) => one.now - other.now - (one.receivedAt - other.sentAt)));

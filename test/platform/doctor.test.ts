@@ -80,7 +80,7 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
     {
       "late timers": /^ok: hold an object's clock back, and it catches up/,
       "broken bodies": /^ok: a body that breaks off in an object also breaks off at the edge/,
-      "clocks of edges": /^warning: could not be settled, because no two isolates/,
+      "clocks of edges": /^warning: could not be determined, because no two isolates/,
       "cache API": /^ok: keeps what an edge caches .* sees an overwrite at once/,
       "call depth": /^ok: a chain ends after 16 invocations, and depth adds up between objects: 7 round trips/,
       "connections to objects": /^warning: calls to objects count, and a whole object has 6/,
@@ -141,7 +141,7 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
     {
       "connections to objects": /^ok: a whole object has more than 6/,
       "host of site": /^problem: has no effect: requests, and any secret, go to the address of www.example.com/,
-      "fetches from site": /^warning: could not be settled, because an object gets status 404 for \//,
+      "fetches from site": /^warning: could not be determined, because an object gets status 404 for \//,
     },
   ],
 ])("%s", (_, rules, expected) => {
@@ -209,8 +209,8 @@ test("if the origin's name is the site's own, doctor probes it and does not comp
     site: expect.stringMatching(/not compared: the origin's name leads to Meridian/),
     "way to site": expect.stringMatching(/^ok: the probe did not return to an edge/),
     "cache before site": expect.stringMatching(/^ok/),
-    "Cache-Tag of site": expect.stringMatching(/^warning: could not be settled, because none arrives/),
+    "Cache-Tag of site": expect.stringMatching(/^warning: could not be determined, because none arrives/),
     "ETag of site": expect.stringMatching(/^ok: arrives strong/),
-    "connections to origins": expect.stringMatching(/could not be settled.*maxConcurrent is below 8/),
+    "connections to origins": expect.stringMatching(/could not be determined.*maxConcurrent is below 8/),
   });
 });

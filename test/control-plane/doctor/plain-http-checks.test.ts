@@ -31,8 +31,8 @@ test.each<[RegExp, SeenResponse | NoResponse]>([
   [/^ok: .* redirects to https[^\n]*$/, REDIRECT],
   [/^warning: .* responds with 200 .*unencrypted.*https: true/, responseWith(200)],
   [/^warning: .* redirects to http:\/\/www.example.com\/en /, responseWith(302, { location: "/en" })],
-  [/^warning: could not be settled.*Bot Fight Mode/, responseWith(403, { "cf-mitigated": "challenge" })],
-  [/^warning: could not be settled.*cannot reach/, { ...connectionError("ETIMEDOUT", ""), code: "ETIMEDOUT" }],
+  [/^warning: could not be determined.*Bot Fight Mode/, responseWith(403, { "cf-mitigated": "challenge" })],
+  [/^warning: could not be determined.*cannot reach/, { ...connectionError("ETIMEDOUT", ""), code: "ETIMEDOUT" }],
 ])("the first page gives %s", async (expected, page) => {
   expect(await said(page)).toMatch(expected);
 });
