@@ -33,7 +33,7 @@ interface Row {
   mayProbeAt: number;
 }
 
-/** Permission for one request. Call `recordResult` once; it returns whether the origin-wide breaker opened or closed. */
+/** Permission for one request. Call `recordResult` once; it says whether the origin-wide breaker changed. */
 export interface Permit {
   readonly kind: "permit";
   readonly isProbe: boolean;
