@@ -8,6 +8,7 @@
 
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import { concat } from "../body/body-parts.ts";
 import { HeadersList } from "../http/headers-list.ts";
 import { withoutUnkeyedToken } from "./jwt.ts";
 
@@ -45,11 +46,7 @@ export const CONTENT_HEADERS = ["content-type", "content-encoding"] as const;
 /** The input of the digest in a cache key: the request's `CONTENT_HEADERS` and its body (RFC 10008 section 2.7). */
 export const keyedBytes = (headers: HeadersList, content: Uint8Array): Uint8Array => {
   const meaning = JSON.stringify(CONTENT_HEADERS.map((name) => headers.get(name) ?? null));
-  const prefix = new TextEncoder().encode(`${meaning}\n`);
-  const bytes = new Uint8Array(prefix.byteLength + content.byteLength);
-  bytes.set(prefix);
-  bytes.set(content, prefix.byteLength);
-  return bytes;
+  return concat(new TextEncoder().encode(`${meaning}\n`), content);
 };
 
 // Whether a POST is a GraphQL query, which only reads, or may be a mutation (GraphQL over HTTP, "Request parameters").
