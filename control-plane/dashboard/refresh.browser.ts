@@ -1,6 +1,7 @@
 // Reads what the page shows: regularly while the page is visible (refresh-mode.ts), and when the address changes. Only
 // one refresh runs at a time, so a slow API is not queried faster than it responds. Each call has its own result: only
 // the list of regions, which every token of a session may read, decides whether the connection is lost.
+// While a URL's dialog is open, each refresh also runs `explain`. That nearly doubles the calls to Durable Objects.
 
 import { NAVIGATION_LINES } from "../../config/runtime/http/browser-headers.ts";
 import { epochMillis } from "../../config/runtime/units.ts";

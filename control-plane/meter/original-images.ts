@@ -1,6 +1,8 @@
 // Finds out why visitors get unresized images, from the shields' attempts to resize (edge/images/rendition.ts). Each
 // meter keeps the last ten minutes, and all regions are evaluated together. A refusal is cached for a minute, so one
 // attempt stands for any number of visitors.
+// An original causes no warning if it is missing, has `no-transform`, was just purged or would not get smaller, or if
+// the request prevents resizing.
 
 import { isImageError } from "../../config/runtime/explain/image-reasons.ts";
 import { type ImageSpan, type Measurements, parseSeriesKey } from "../../config/runtime/metrics/counters.ts";

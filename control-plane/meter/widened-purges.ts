@@ -1,6 +1,7 @@
 // Finds out whether purges invalidate more than they name, because shards have run out of room for their scopes
 // (control-plane/purge/README.md). Each meter keeps the instant at which a shard last reported that. All regions get the
 // same purges, so the latest instant stands for all of them.
+// Purges that arrive slowly are widened without a report. That removes only responses that were unused for hours.
 
 import { type Measurements, type MeterTotals, parseSeriesKey } from "../../config/runtime/metrics/counters.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";

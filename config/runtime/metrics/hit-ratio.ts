@@ -2,6 +2,8 @@
 // Meridian blocks, and those to which a rule responds: redirects and CORS preflights. Meridian's own errors count as
 // misses, because an outage would otherwise look healthy.
 // Invariant: a ratio is between 0 and 1, or absent.
+// The ratio describes the visitor's own region. A response from a shield elsewhere or from a key's earlier owner is a
+// miss, and so is a partly cached file. The origin may have seen none of them.
 
 import { type EndingCounts, endingOf } from "./endings.ts";
 

@@ -2,6 +2,7 @@
 // connection with unread bytes resets it, and a sender that gives up at its first failed write never reads the response
 // (RFC 9112 sections 9.5, 9.6). So senders read on, and servers close in stages. On Windows a reset also discards a
 // response that has arrived but is unread, so reading on cannot always save it there.
+// The front door responds to `Expect: 100-continue` itself, so a client sends even an upload that will be refused.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";

@@ -7,6 +7,9 @@
 // After an idle period, the hub must contact other hubs before it grants a lease. The hub responds with "pending", and
 // the shard repeats its request in the background. Meanwhile fetches may start, and routes that serve while cut off may
 // get a provisional lease.
+//
+// A restarted shard loads all purges again. After a huge import, that can cut it off briefly. If many shards restart
+// together, about ten of a region get the whole import, and the others widen its purges.
 
 import { LIMITS } from "../../../config/limits.ts";
 import { isOverloaded } from "../../../config/runtime/platform/object-error.ts";
