@@ -51,8 +51,8 @@ test("a page that is shared counts as a leak, so the cells can fail", async () =
   expect((await run(unread, CHANGES["a form's token"])).leaks()).toContainEqual(expect.stringMatching(/^stored for/));
 });
 
-test("the page on design lists the same ways", () => {
-  const page = readFileSync(new URL("../../docs/internals/architecture.md", import.meta.url), "utf8");
+test("the edge's README lists the same ways", () => {
+  const page = readFileSync(new URL("../../edge/README.md", import.meta.url), "utf8");
   const section = page.split("\n## ").find((text) => text.startsWith("Ways into the cache")) ?? "";
   expect([...section.matchAll(/^\| \*\*(.+?)\*\* \|/gm)].map(([, name]) => name)).toEqual(Object.keys(WAYS));
 });

@@ -1,5 +1,5 @@
 // The rows of the table: every way by which a response gets into a cache, or from one visitor to another.
-// A new way is one more row. docs/internals/architecture.md lists the groups.
+// A new way is one more row. edge/README.md lists the groups.
 //
 // In a row's story the page changes, and visitors drive it down that way. Four later visitors follow each story.
 // Its proof shows that the way was really taken, because a story that misses its way would pass every check.
