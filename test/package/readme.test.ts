@@ -75,7 +75,7 @@ async function outputOf(command: string): Promise<string> {
   return general(shown);
 }
 
-test("the README shows the output of a visit, both purges, a measurement and a trial", () => {
+test("the README shows the output of a visit, both purges, a measurement and a dry run", () => {
   expect(steps.filter(({ lines }) => !patternOf(lines).test(""))).toHaveLength(5);
 });
 
@@ -100,9 +100,17 @@ test("each purge has removed something, so that no screen warns of it", async ()
   await expect.poll(async () => (await removed()).map((entries) => entries > 0)).toEqual([true, true]);
 });
 
-test("the printed command removes the trial", async () => {
+test("the trial prints its addresses, and a command that removes it", async () => {
+  const removal = "npx meridian undeploy --trial";
+  const lines = [
+    "The site: https://meridian-trial.team.workers.dev",
+    "The dashboard: https://meridian-trial-control.team.workers.dev",
+    `To remove: ${removal}`,
+  ];
+  expect(network.account.workers.size, "Workers after the dry run").toBe(0);
+  expect(await outputOf(quote(/npx meridian deploy --trial/))).toMatch(patternOf(lines));
   expect(network.account.workers.size).toBe(2);
-  await outputOf(quote(/npx meridian undeploy.*/));
+  await outputOf(removal);
   expect([network.account.workers.size, network.account.unknownCalls]).toEqual([0, []]);
 });
 
