@@ -69,7 +69,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     ...sites("better-auth cached-pages django express gitit nginx wordpress-alone"),
   ],
   "control-plane/input/": scenarios("prefetch local/tokens"),
-  "control-plane/latency/": scenarios("latency-page local/tools-by-place"),
+  "control-plane/latency/": scenarios("latency-files latency-page local/tools-by-place"),
   "control-plane/lists/": scenarios("prefetch"),
   "control-plane/local/": [
     ...scenarios("local/busy-edge local/check-origins local/data-centres local/door local/held-ports local/launcher"),

@@ -358,7 +358,7 @@ export class Origin {
     const size = this.#sizes.get(nameOf(content)) ?? drawn;
     this.#sizes.set(nameOf(content), size);
     const said = JSON.stringify(content);
-    const whole = encoder.encode(`${said} <p>`.padEnd(size, "."));
+    const whole = encoder.encode(`${said} <body>`.padEnd(size, "."));
     headers.set("content-length", `${whole.byteLength}`);
     // The body's information about itself is in one chunk.
     const cut = this.#chance.between(said.length, whole.byteLength - 1);

@@ -43,6 +43,7 @@ const TABLE: Readonly<Record<string, Row>> = {
   "GET /v1/traffic": ["filtered"],
   "GET /v1/top": ["filtered"],
   "GET /v1/explain": [403, { path: `/v1/explain?url=${BANK}` }],
+  "GET /v1/requests": [403, { path: "/v1/requests?host=bank.example" }],
   "GET /v1/requests/{id}": [404, { path: "/v1/requests/r" }],
   "GET /v1/tail": [403, { path: "/v1/tail?host=bank.example" }],
   "GET /v1/diagnosis": [403],

@@ -11,14 +11,14 @@ const DOWN = { status: 503, headers: {}, body: "down" };
 /** An edge and both tiers have stored "old" so many seconds ago. The origin now responds with `next`. */
 async function storedAgo(seconds: number, control: string, next: Said, ttl: object = {}, status = 200) {
   const headers = { "content-type": "text/html", "cache-control": control, "surrogate-key": "a" };
-  let said: Said = { status, headers: { ...headers, etag: '"old"' }, body: "<p>old" };
+  let said: Said = { status, headers: { ...headers, etag: '"old"' }, body: "<body>old" };
   const cdn = new TwoTiers({ ttl: { ...TTL, ...ttl } }, () => said);
   const edge = cdn.newEdge();
   const visit = async (more = {}) =>
-    (await cdn.get("/", { ...BROWSER, ...more }, "GET", { edge })).text.replace("<p>", "");
+    (await cdn.get("/", { ...BROWSER, ...more }, "GET", { edge })).text.replace("<body>", "");
   for (const _ of [1, 2, 3, 4]) await visit();
   await cdn.pass(seconds * 1_000);
-  said = { headers, body: "<p>new", ...next };
+  said = { headers, body: "<body>new", ...next };
   return { cdn, visit };
 }
 

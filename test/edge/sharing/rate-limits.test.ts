@@ -1,6 +1,7 @@
 // An origin that limits each address. All fills count as one client there.
 
 import { expect, test } from "vitest";
+import { STRANGER_ADDRESS } from "../../../edge/request/forwarded.ts";
 import type { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import { type Got, TwoTiers } from "../../fixtures/two-tiers.ts";
 import { adviceOn, printed } from "../advice/owner.ts";
@@ -11,7 +12,7 @@ const CROWD = Array.from({ length: 12 }, (_, number) => `192.0.2.${number + 1}`)
 async function purged(limited: Set<string>, refusal: Record<string, string> = {}): Promise<TwoTiers> {
   let isLimiting = false;
   const cdn = new TwoTiers({}, ({ headers }) =>
-    isLimiting && limited.has(headers.get("x-forwarded-for") ?? "fills")
+    isLimiting && limited.has(headers.get("x-forwarded-for") ?? "")
       ? { status: 429, headers: refusal }
       : { body: "[]", headers: { "content-type": "application/json", "cache-control": "public, max-age=600" } },
   );
@@ -47,7 +48,7 @@ test.each<[string, (cdn: TwoTiers) => Promise<Got[]>]>([
       { "cache-control": "no-store" },
       { "cache-control": "public, max-age=600" },
     ]) {
-      const cdn = await purged(new Set(["fills", ...greedy]), refusal);
+      const cdn = await purged(new Set([STRANGER_ADDRESS, ...greedy]), refusal);
       for (let round = 0; round < 2; round += 1)
         expect(refused(await visit(cdn)), JSON.stringify(refusal)).toEqual(greedy);
     }
@@ -58,7 +59,7 @@ test.each([
   [5, { "retry-after": "5" }],
   [60, {}],
 ])("fills pause for %i seconds after a 429 with %j, and then hits return", async (seconds, refusal) => {
-  const limited = new Set(["fills"]);
+  const limited = new Set([STRANGER_ADDRESS]);
   const cdn = await purged(limited, refusal);
   await inTurn(cdn);
   limited.clear();
@@ -74,7 +75,7 @@ test.each([
   [1, { "retry-after": "3600" }],
   [2, {}],
 ])("a known URL and a new one each cost %i fills that get a 429 with %j", async (fills, refusal) => {
-  const cdn = await purged(new Set(["fills"]), refusal);
+  const cdn = await purged(new Set([STRANGER_ADDRESS]), refusal);
   for (const path of ["/a", "/new"]) {
     for (const address of CROWD) await cdn.get(path, {}, "GET", { address });
     expect(cdn.seen.splice(0), path).toHaveLength(CROWD.length + fills);
@@ -82,7 +83,7 @@ test.each([
 });
 
 test("a region that has sent no fill itself names the cause, and gets hits again", async () => {
-  const limited = new Set(["fills"]);
+  const limited = new Set([STRANGER_ADDRESS]);
   const cdn = await purged(limited);
   await inTurn(cdn);
   cdn.moveToColdRegion();
@@ -96,7 +97,7 @@ test("a region that has sent no fill itself names the cause, and gets hits again
 test.each([{}, { "retry-after": "60" }])(
   "an origin that refuses everybody with %j is spared the crowd",
   async (refusal) => {
-    const cdn = await purged(new Set(["fills", ...CROWD]), refusal);
+    const cdn = await purged(new Set([STRANGER_ADDRESS, ...CROWD]), refusal);
     for (const requests of [5, 2]) {
       expect(refused(await atOnce(cdn))).toEqual(CROWD);
       expect(cdn.seen.splice(0)).toHaveLength(requests);
