@@ -11,18 +11,18 @@ const MINUTE = 60_000;
 
 /** Both tiers have stored "old" so many minutes ago. The origin now responds with `next`. */
 async function storedAgo(minutes: number, headers: Said["headers"] = HTML, ttl: object = TTL, next: Said = {}) {
-  let said: Said = { headers, body: "<p>old" };
+  let said: Said = { headers, body: "<body>old" };
   const cdn = new TwoTiers({ ttl, clientCacheControl: "except-reload" }, () => said);
   for (const _ of [1, 2, 3]) await cdn.get("/", BROWSER);
   await cdn.pass(minutes * MINUTE);
-  said = { headers, body: "<p>new", ...next };
+  said = { headers, body: "<body>new", ...next };
   cdn.seen.length = 0;
   return cdn;
 }
 
 async function twoVisits(cdn: TwoTiers, headers = {}) {
   const pages = [await cdn.get("/", { ...BROWSER, ...headers }), await cdn.get("/", BROWSER)];
-  return pages.map(({ text }) => text.replace("<p>", ""));
+  return pages.map(({ text }) => text.replace("<body>", ""));
 }
 
 describe.each([
@@ -72,7 +72,7 @@ describe.each([
     ["is empty and has no type", { body: "", headers: {} }],
     [
       "ends within its compressed bytes",
-      { body: gzipSync("<p>new").subarray(0, 14), headers: { ...HTML, "content-encoding": "gzip" } },
+      { body: gzipSync("<body>new").subarray(0, 14), headers: { ...HTML, "content-encoding": "gzip" } },
     ],
     ["has only a message", { body: "No database" }],
   ])("a refresh that %s leaves the page in place, and costs one request", async (_, next) => {
