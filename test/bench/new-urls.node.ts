@@ -5,7 +5,7 @@
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { scriptOf } from "../cost/isolate.node.ts";
-import { DATA_CENTRES, SlowSite } from "../cost/slow-site.node.ts";
+import { DATA_CENTRES, SlowSite } from "../deployed/slow-site.node.ts";
 import { Chances } from "../sim/chance.ts";
 import { quantile } from "./ratios.ts";
 

@@ -1,5 +1,5 @@
 // `npm run bench -- scale`: the calls a second that reach a region's busiest shard, its hub and its meter, as shards and
-// isolates grow. test/cost/large-region.node.ts runs the deployed script on virtual time. It counts calls, and models
+// isolates grow. test/deployed/large-region.node.ts runs the deployed script on virtual time. It counts calls, and models
 // neither their cost nor overload. Each region gets four loads in turn, for five seconds each:
 //
 // - reads: each isolate gets one request a second, for one of 64 cached pages;
@@ -13,8 +13,8 @@
 import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { scriptOf } from "../cost/isolate.node.ts";
-import { type Call, LargeRegion } from "../cost/large-region.node.ts";
-import { applyRoute } from "../cost/reconfigured-site.node.ts";
+import { type Call, LargeRegion } from "../deployed/large-region.node.ts";
+import { applyRoute } from "../deployed/reconfigured-site.node.ts";
 
 const PAGES = 64;
 const POSTS_PER_SECOND = 30;

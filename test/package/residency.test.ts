@@ -1,5 +1,5 @@
 // The guide's "Keep data in the EU" on a site that has had visitors, with the installed package and the real wrangler,
-// against the stand-in for Cloudflare. test/cost/deployed-residency.test.ts has the variations.
+// against the stand-in for Cloudflare. test/deployed/deployed-residency.test.ts has the variations.
 
 import { globSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// Slow Durable Objects in the real runtime, with the timeouts of a deployment. test/cost/slow-objects.test.ts has more
+// Slow Durable Objects in the real runtime, with the timeouts of a deployment. test/deployed/slow-objects.test.ts has more
 // delays, on virtual time.
 
 import { expect, test } from "vitest";

@@ -10,10 +10,10 @@ export type Gate = (typeof GATES)[number];
 /** The tests that run mutants: those for safety, and those for speed and load. */
 export const MUTANT_TESTS: readonly string[] = [
   "test/sim/mutants.test.ts",
-  "test/cost/mechanisms.test.ts",
-  "test/cost/page-gate.test.ts",
-  "test/cost/replicas.test.ts",
-  "test/cost/warming.test.ts",
+  "test/deployed/mechanisms.test.ts",
+  "test/deployed/page-gate.test.ts",
+  "test/deployed/replicas.test.ts",
+  "test/deployed/warming.test.ts",
 ];
 
 const KINDS_FOR_RELEASES: readonly Kind[] = ["timed", "sites", "package"];

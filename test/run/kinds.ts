@@ -10,7 +10,7 @@ const PATTERNS = {
   first: ["test/scenario/cdn.test.ts"],
   /** Scenarios with the deployed timeouts or with real durations. Other processes on the same cores can fail them. */
   timed: [
-    "test/scenario/{alerts,complete,conformance,dashboard-hang,dashboard-live,dashboard-state,deploys,durability,local/chaos,long-lease,region-shards,watch-it-work}.test.ts",
+    "test/scenario/{alerts,complete,conformance,dashboard-live,dashboard-state,deploys,durability,local/chaos,long-lease,region-shards,watch-it-work}.test.ts",
     "test/platform/{doctor,evicted-hubs,late-timers}.test.ts",
   ],
   /** With the tests that run wrangler's own build, and the relay as a process. */
@@ -21,7 +21,7 @@ const PATTERNS = {
   /** Tests that only compute, and for long: the simulator, the script on virtual time, and the largest properties. */
   proof: [
     "test/sim/{simulate,mutants,exhaustive,gossip-scale,idle,quiet-hubs}.test.ts",
-    "test/cost/{aliased-writes,applied-commands,applied-first-requests,applied-password,builds,canary,canary-verdicts,changed-keys,conditions,counts,current,deployed-residency,earlier-rows,fallback,figures,frequent-edits,hanging-origins,headline,images,issuer-outage,kerberos,large-region,late-crowds,mechanisms,miss-causes,origin-alerts,origin-figures,overloaded-origin,page-gate,past-requests,popular-pages,quiet-hubs,quiet-site,replicas,round-trips,shop-hook,slow-objects,slow-requests,strangers,strict-ranges,tail,tail-at-edges,telemetry,warming,watched-site,ways,ways-out}.test.ts",
+    "test/{cost,deployed}/*.test.ts",
     "test/{bench/log/{log,wait},bench/pages/pages,differential/checks,fuzz/fuzz,manual/promises}.test.ts",
     "test/edge/{advice/closed-loop,observe/many-hosts,serve/frameworks,shard/fetch/selection,sharing/{learn,visitors}}.test.ts",
     "test/origin/admission/generated-origins.test.ts",

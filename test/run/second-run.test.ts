@@ -10,9 +10,9 @@ const tree = readTree(".ts");
 
 test("a new story takes part, also if it uses an heir of SlowSite from another folder", () => {
   const added = [
-    { path: "test/cost/heir.node.ts", text: 'import { SlowSite } from "./slow-site.node.ts";' },
-    { path: "test/edge/story.test.ts", text: 'import { Heir } from "../cost/heir.node.ts";' },
-    { path: "test/cost/other.test.ts", text: 'import { Platform } from "./platform.node.ts";' },
+    { path: "test/deployed/heir.node.ts", text: 'import { SlowSite } from "./slow-site.node.ts";' },
+    { path: "test/edge/story.test.ts", text: 'import { Heir } from "../deployed/heir.node.ts";' },
+    { path: "test/deployed/other.test.ts", text: 'import { Platform } from "../cost/platform.node.ts";' },
   ];
   expect(storiesIn(added)).toEqual(["test/edge/story.test.ts"]);
 });

@@ -12,7 +12,7 @@ export const SECOND_RUN = "new-isolates";
 
 /** The test files that use `SlowSite`, also through other files. `tree` has the TypeScript files. */
 export const storiesIn = (tree: readonly SourceFile[]): string[] =>
-  [...withImporters(["test/cost/slow-site.node.ts"], tree)].filter((path) => kindOf(path) !== undefined).sort();
+  [...withImporters(["test/deployed/slow-site.node.ts"], tree)].filter((path) => kindOf(path) !== undefined).sort();
 
 /** The gate that plays a story again. The gate for changes has five minutes for this, so move the excess to the other. */
 export const secondGateOf = (path: string): Gate => (MUTANT_TESTS.includes(path) ? "release" : "change");

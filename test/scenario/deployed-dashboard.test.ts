@@ -9,7 +9,7 @@ import { bundleDashboard } from "../../control-plane/dashboard/build.node.ts";
 import { DASHBOARD_LIMITS } from "../../control-plane/dashboard/limits.ts";
 import { refreshPause } from "../../control-plane/dashboard/refresh-mode.ts";
 import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
-import { page as sitePage, WholeSite } from "../cost/whole-site.node.ts";
+import { page as sitePage, WholeSite } from "../deployed/whole-site.node.ts";
 import {
   type AccessProxy,
   APPLICATION,

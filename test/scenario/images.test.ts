@@ -1,4 +1,4 @@
-// Images with the control API and signed URLs, in workerd. test/cost/images.test.ts has the cache's rules.
+// Images with the control API and signed URLs, in workerd. test/deployed/images.test.ts has the cache's rules.
 
 import { createHmac } from "node:crypto";
 import { once } from "node:events";

@@ -53,7 +53,7 @@ export const RETIRED_WORDS: readonly RetiredWord[] = [
     // Chaos, the simulator and scenarios inject faults. Probes report an error as `fault`.
     rightIn: `control-plane/chaos/ control-plane/cli/commands/chaos control-plane/local/cluster control-plane/local/supervision/run-waits
       control-plane/testing/ test/control-plane/chaos/ test/control-plane/client/client test/control-plane/hub/network
-      test/control-plane/local/supervision/run-waits test/cost/ test/scenario/ test/sim/ config/rpc/probes`,
+      test/control-plane/local/supervision/run-waits test/cost/ test/deployed/ test/scenario/ test/sim/ config/rpc/probes`,
   },
   {
     forms: "trial trials",
@@ -68,7 +68,7 @@ export const RETIRED_WORDS: readonly RetiredWord[] = [
     standard: "delta, event or warm hint",
     keys: "isNews",
     // The tests' sites have news pages.
-    rightIn: `control-plane/purge/wire test/control-plane/access/token-limits test/control-plane/api/refill test/cost/replicas
+    rightIn: `control-plane/purge/wire test/control-plane/access/token-limits test/control-plane/api/refill test/deployed/replicas
       test/scenario/region-shards test/sites/`,
   },
   {

@@ -1,4 +1,4 @@
-// Which failures let an edge contact the origin, and for which requests. test/cost/fallback.test.ts runs the whole way.
+// Which failures let an edge contact the origin, and for which requests. test/deployed/fallback.test.ts runs the whole way.
 
 import { expect, test } from "vitest";
 import { ORIGIN_ERRORS } from "../../../config/runtime/explain/errors.ts";

@@ -1,4 +1,4 @@
-// The health checks that a write begins while it skips a hanging server. test/cost/hanging-origins.test.ts has the stories.
+// The health checks that a write begins while it skips a hanging server. test/deployed/hanging-origins.test.ts has the stories.
 
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";

@@ -1,4 +1,4 @@
-// Which requests one shard sends to an origin, and in which order. test/cost/mechanisms.node.ts has their effect on a site.
+// Which requests one shard sends to an origin, and in which order. test/deployed/mechanisms.node.ts has their effect on a site.
 
 import { expect, test } from "vitest";
 import { get, setUp, start } from "../one-origin.ts";

@@ -1,5 +1,5 @@
 // A repeat's scout or comparison may be held back, so only repeats wait for it. A repeat waits for anybody's.
-// test/cost/late-crowds.test.ts has what that saves a crowd.
+// test/deployed/late-crowds.test.ts has what that saves a crowd.
 
 import { describe, expect, test } from "vitest";
 import { navigationHeaders, withCookie } from "../../../fixtures/browser-headers.ts";
