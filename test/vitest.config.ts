@@ -55,7 +55,7 @@ const project = (
   options: TestProjectInlineConfiguration["test"],
 ): TestProjectInlineConfiguration => ({ root, test: { ...filesOf(kind), sequence: { groupOrder }, ...options } });
 
-/** The second run is no kind, because its files already have one. deployed/slow-site.node.ts reads the variable. */
+/** The second run is no kind, because its files already have one. deployed/world-of-run.ts reads the variable. */
 const secondRun = (stories: readonly string[]): TestProjectInlineConfiguration => ({
   root,
   test: {

@@ -14,7 +14,7 @@ import { parseArgs } from "node:util";
 import Table from "cli-table3";
 import { scriptOf } from "../cost/isolate.node.ts";
 import { type Call, LargeRegion } from "../deployed/large-region.node.ts";
-import { applyRoute } from "../deployed/reconfigured-site.node.ts";
+import { oneRoute } from "../deployed/whole-site.node.ts";
 
 const PAGES = 64;
 const POSTS_PER_SECOND = 30;
@@ -61,7 +61,7 @@ async function measure(shards: number, isolates: number): Promise<string[]> {
   await region.until(read(1));
   const reads = await ratesUnder(region, read(LOAD_SECONDS));
   await region.until(read(1));
-  await applyRoute(region, REDIRECT);
+  await region.submit(oneRoute(REDIRECT));
   const applied = await ratesUnder(region, read(LOAD_SECONDS));
   const redirects = region.visits(isolates * LOAD_SECONDS, 1_000 / isolates, () => "/old/tea");
   const redirected = await ratesUnder(region, redirects);

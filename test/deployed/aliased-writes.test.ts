@@ -18,7 +18,7 @@ describe.each([
       let [body, named] = ["old", ""];
       const pageAt = (_, { method }) => (method === "POST" ? { status: 201, headers: { [header]: named } } : { body });
       const site = await SlowSite.start(start, { route, pageAt });
-      site.platform.deploy({ ...site.platform.parts.config, aliases });
+      site.deploy({ aliases });
       const read = async () => (await site.until(site.visit("/a", { isolate: 1, headers: navigationHeaders(0) }))).text;
       const readAfterWrite = async (url) => {
         named = url;

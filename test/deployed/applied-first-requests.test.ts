@@ -5,11 +5,10 @@ import { describe, expect, test } from "vitest";
 import { announceEsi, withFragments } from "../../config/examples/shop/esi.worker.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import { plainScript, scriptWith, WorkerRequest } from "../cost/ways/script.node.ts";
-import { applyRoute, ReconfiguredSite } from "./reconfigured-site.node.ts";
+import { reconfiguredSite } from "./reconfigured-site.node.ts";
 import { SlowSite } from "./slow-site.node.ts";
-import { page, WholeSite } from "./whole-site.node.ts";
+import { oneRoute, page, WholeSite } from "./whole-site.node.ts";
 
-const route = (settings) => ({ routes: [{ name: "all", origin: "site", ...settings }] });
 const TTL = { ttl: { maxSeconds: 7_200 } };
 
 async function inTurn(count, visit) {
@@ -21,7 +20,7 @@ async function inTurn(count, visit) {
 describe("after an applied TTL", () => {
   async function siteWithPage(respond) {
     const site = await WholeSite.start({ world: "new", respond });
-    await site.apply(route(TTL));
+    await site.apply(oneRoute(TTL));
     await inTurn(3, () => site.get("/tea", { from: "FRA" }));
     site.fetched.length = 0;
     return site;
@@ -49,7 +48,7 @@ describe("after an applied TTL", () => {
     const site = await WholeSite.start({ world: "new", respond });
     const visit = site.visit("/confirm");
     await site.pass(500);
-    await site.apply(route(TTL));
+    await site.apply(oneRoute(TTL));
     expect((await visit).text).toBe("confirmed");
     expect(site.fetched).toHaveLength(1);
   });
@@ -61,7 +60,7 @@ test.each([
     { origins: { site: { url: "https://green.example.com", place: "enam" } } },
     "https://green.example.com/confirm",
   ],
-  ["rewrite", route({ actions: { rewrite: [{ from: "/*", to: "/v2/*" }] } }), "https://origin.test/v2/confirm"],
+  ["rewrite", oneRoute({ actions: { rewrite: [{ from: "/*", to: "/v2/*" }] } }), "https://origin.test/v2/confirm"],
 ])("after an applied %s, a one-time link reaches only the new place, once", async (_, change, url) => {
   const site = await WholeSite.start({ world: "new", respond: () => page("done", { "cache-control": "private" }) });
   await site.apply(change);
@@ -73,8 +72,7 @@ describe("under an applied version, a new isolate", () => {
   async function applied(site, settings) {
     await site.until(site.visit("/start"));
     await site.pass(30_000);
-    await applyRoute(site, settings);
-    await site.pass(30_000);
+    await site.apply(oneRoute(settings));
     return site;
   }
 
@@ -82,8 +80,8 @@ describe("under an applied version, a new isolate", () => {
     ["the deployed route has no images", {}],
     ["the deployed route has other sizes", { images: { widths: [100] } }],
   ])("gets an image's cached size if %s", async (_, deployed) => {
-    const site = await applied(new ReconfiguredSite(plainScript, { route: deployed }), { images: {}, ...TTL });
-    const load = (isolate) => site.get("/a.jpg?w=640", {}, { isolate });
+    const site = await applied(reconfiguredSite(plainScript, { route: deployed }), { images: {}, ...TTL });
+    const load = (isolate) => site.image("/a.jpg?w=640", {}, { isolate });
     const first = await inTurn(3, (index) => load(1 + index));
     site.requests.length = 0;
     const later = await inTurn(3, (index) => load(10 + index));

@@ -4,7 +4,8 @@
 
 import { describe, expect, test } from "vitest";
 import { scriptOf } from "../cost/isolate.node.ts";
-import { ReconfiguredSite, SECRETS, storeGuardsLikeEarlierHubs } from "./reconfigured-site.node.ts";
+import { reconfiguredSite, SECRETS, storeGuardsLikeEarlierHubs } from "./reconfigured-site.node.ts";
+import { oneRoute } from "./whole-site.node.ts";
 
 storeGuardsLikeEarlierHubs();
 const start = await scriptOf();
@@ -37,24 +38,24 @@ describe.for(Object.entries(CONTENTS))("%s", ([, { options, path, headers, statu
     ["that cached it", "AMS"],
     ["of another region", "NRT"],
   ])("reaches only a member at a new isolate in the data centre %s", async ([, from]) => {
-    const site = new ReconfiguredSite(start, options);
+    const site = reconfiguredSite(start, options);
     for (let visit = 0; visit < 3; visit++) {
-      await site.get(path, headers);
+      await site.image(path, headers);
       await site.pass(3_000);
     }
     const cached = { "cache-status": expect.stringContaining(";hit") };
-    expect(await site.get(path, headers)).toMatchObject({ status, text, headers: cached });
-    await site.apply({ ...options.route, actions: { password: { secret: "PASSWORD" } } });
+    expect(await site.image(path, headers)).toMatchObject({ status, text, headers: cached });
+    await site.submit(oneRoute({ ...options.route, actions: { password: { secret: "PASSWORD" } } }));
     await site.pass(11_000);
     site.requests.length = 0;
 
-    const stranger = await site.get(path, headers, { from, isolate: 1 });
+    const stranger = await site.image(path, headers, { from, isolate: 1 });
     expect(stranger.status).toBe(401);
     expect(stranger.text).not.toContain(text);
     // The content is still cached, so the shard has sent it to the new isolate.
     expect(site.requests).toEqual([]);
 
-    const member = await site.get(path, { ...headers, ...MEMBER }, { from, isolate: 2 });
+    const member = await site.image(path, { ...headers, ...MEMBER }, { from, isolate: 2 });
     expect(member).toMatchObject({ status, text, headers: cached });
   });
 });

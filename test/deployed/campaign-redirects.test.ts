@@ -19,7 +19,7 @@ const siteOf = (targetOf) =>
   });
 
 async function locationOf(site, path, from, headers = navigationHeaders()) {
-  const response = await site.platform.serve(site.edge(from, 0), path.slice(1), { headers });
+  const response = await site.send(path, { from, headers });
   await response.text();
   return response.headers.get("location");
 }

@@ -1,14 +1,9 @@
 // A deployment on virtual time whose owner applies a version through the control API. As on the platform, its edges
 // belong to no region, and their counts reach the meters late. Each region has one shard and one data centre.
 
-import { hash } from "node:crypto";
 import { seriesKey } from "../../config/runtime/metrics/counters.ts";
-import { controlScript, scriptOf } from "../cost/isolate.node.ts";
-import { type Edge, FREE, Platform } from "../cost/platform.node.ts";
-import { Usage } from "../cost/usage.ts";
 import { navigationHeaders } from "../fixtures/browser-headers.ts";
-import { Chances } from "../sim/chance.ts";
-import { VirtualTime } from "../sim/scheduler.ts";
+import { CONTROL_PACE, WholeSite } from "./whole-site.node.ts";
 
 export const MINUTE = 60_000;
 export const COLOS = { wnam: "SJC", enam: "IAD", weur: "FRA", apac: "SIN", oc: "SYD" } as const;
@@ -46,8 +41,8 @@ interface SiteOptions {
   readonly seed?: number;
 }
 
-const TOKEN = "the-token-of-the-owner";
-const API_TOKENS = JSON.stringify([{ name: "admin", sha256: hash("sha256", TOKEN), scopes: ["admin"] }]);
+/** The owner's commands reach an isolate that serves no visitor. */
+const OWNER = { from: "IAD", isolate: "api" };
 const POLL_MILLIS = 10_000;
 
 /** The origin of another site's scripts, and the path for which their browsers send a CORS preflight. */
@@ -59,52 +54,36 @@ function labelsOf({ status, isFetched, isByRule }: PastRequests) {
   return isFetched ? { tier: "origin", outcome: "bypass" } : { tier: "shard", outcome: "hit" };
 }
 
-const [start, startApi] = await Promise.all([scriptOf(), controlScript()]);
-
-export class CanarySite {
-  readonly time = new VirtualTime();
-  readonly #platform: Platform;
-  readonly #edges = new Map<Region, Edge>();
-  readonly #api: ReturnType<typeof startApi>;
-  readonly #apiEnv: object;
-  #calls = 0;
+export class CanarySite extends WholeSite {
+  readonly #regions: readonly Region[];
   #pushes = 0;
 
-  constructor({ regions, settings, statusAt, seed = 1 }: SiteOptions) {
-    const [{ time }, chances] = [this, new Chances(seed)];
+  constructor({ regions, settings, statusAt, seed }: SiteOptions) {
     const config = { ...settings, regions: Object.fromEntries(regions.map((region) => [region, { shards: 1 }])) };
-    const origin = ({ url }: Request): Response => {
+    const respond = ({ url }: Request): Response => {
       const status = statusAt(new URL(url));
       const type = url.endsWith(".css") ? "text/css" : "text/html";
       const headers = { "content-type": type, "cache-control": status < 500 ? "public, max-age=3600" : "no-store" };
       return new Response("content", { status, headers });
     };
-    const platform = new Platform({ time, usage: new Usage(), chances, start, config, origin, connections: 6 });
-    const around = (name: string) => ({ time, chance: chances.of(name), fetch: platform.fetching(FREE), timers: FREE });
-    for (const region of regions) this.#edges.set(region, { colo: COLOS[region], script: start(around(region)) });
-    this.#platform = platform;
-    this.#api = startApi(around("api"));
-    this.#apiEnv = { ...platform.env("IAD", (change) => (this.#calls += change), "edge"), API_TOKENS };
-  }
-
-  pass(duration: number): Promise<void> {
-    return this.time.run(this.time.now + duration);
+    super({ world: "one", config, respond, seed });
+    this.#regions = regions;
   }
 
   /** Sends a visitor's request, and returns its status. The caller lets time pass. */
-  async send(region: Region, path: string, address = "198.51.100.1"): Promise<number> {
+  async open(region: Region, path: string, address = "198.51.100.1"): Promise<number> {
     const headers = { ...navigationHeaders(0), "accept-encoding": "identity", "cf-connecting-ip": address };
     const init =
       path === PREFLIGHT ? { method: "OPTIONS", headers: { ...headers, ...PREFLIGHT_HEADERS } } : { headers };
-    const response = await this.#platform.serve(this.#edges.get(region) as Edge, path.slice(1), init);
+    const response = await this.send(path, { from: COLOS[region], isolate: region, ...init });
     await response.arrayBuffer();
     return response.status;
   }
 
   /** Repeats a request at even intervals from now on. */
-  repeat(perMinute: number, ...request: Parameters<CanarySite["send"]>): void {
+  repeat(perMinute: number, ...request: Parameters<CanarySite["open"]>): void {
     this.time.at(MINUTE / perMinute, () => {
-      void this.send(...request);
+      void this.open(...request);
       this.repeat(perMinute, ...request);
     });
   }
@@ -114,7 +93,7 @@ export class CanarySite {
    * a rule's responses count in the first region.
    */
   async count(requests: readonly PastRequests[]): Promise<void> {
-    const first = Object.keys(COLOS).find((region) => this.#edges.has(region as Region));
+    const first = Object.keys(COLOS).find((region) => this.#regions.includes(region as Region));
     const byMeter = Map.groupBy(requests, ({ region, isByRule }) => (isByRule ? first : region));
     const pushes = [...byMeter].map(async ([region, own]) => {
       const counters: Record<string, number> = {};
@@ -126,20 +105,25 @@ export class CanarySite {
       }
       const deltas = { counters, distributions: {}, gauges: {} };
       const body = JSON.stringify({ v: 1, source: "the-past", sequence: ++this.#pushes, region, deltas });
-      const meter = this.#apiEnv.METER.getByName(`meter:${region}`);
+      const meter = this.edge(OWNER.from, OWNER.isolate).env.METER.getByName(`meter:${region}`);
       const response = await meter.fetch("https://node/add", { method: "POST", body });
       if (!response.ok) throw new Error(`the meter of ${region} responded with ${await response.text()}`);
     });
-    await this.#finish(Promise.all(pushes));
+    await this.until(Promise.all(pushes), CONTROL_PACE);
   }
 
   /** Applies a version, and waits for the end of its canary. */
-  async apply(settings: Settings, options: { canary?: Region; trialSeconds?: number } = {}): Promise<Verdict> {
-    const accepted = await this.#call("config/versions", { ...settings, ...options });
+  async applyWithCanary(
+    settings: Settings,
+    options: { canary?: Region; trialSeconds?: number } = {},
+  ): Promise<Verdict> {
+    const accepted = await this.submit({ ...settings, canary: undefined, ...options }, OWNER);
     let state = accepted;
     while (state.trial !== undefined) {
       await this.pass(POLL_MILLIS);
-      state = await this.#call("config");
+      const response = await this.control("/v1/config", undefined, OWNER);
+      if (!response.ok) throw new Error(`/v1/config got a ${response.status}: ${await response.text()}`);
+      state = await response.json();
     }
     const hasPassed = state.version === accepted.written;
     return { region: accepted.trial.region, hasPassed, reason: state.changes[0].reason };
@@ -147,24 +131,7 @@ export class CanarySite {
 
   /** Applies a version without a canary, and waits until it is in force. */
   async applyAtOnce(settings: Settings): Promise<void> {
-    await this.#call("config/versions", { ...settings, canary: "none" });
+    await this.submit(settings, OWNER);
     await this.pass(POLL_MILLIS);
-  }
-
-  async #call(path: string, body?: object) {
-    const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
-    const init = body === undefined ? { headers } : { headers, method: "POST", body: JSON.stringify(body) };
-    const request = Object.assign(new Request(`https://control.test/v1/${path}`, init), { cf: { colo: "IAD" } });
-    const response = await this.#finish(this.#api.controlFetch(request, this.#apiEnv, { waitUntil: () => undefined }));
-    if (!response.ok) throw new Error(`${path} got a ${response.status}: ${await response.text()}`);
-    return response.json();
-  }
-
-  /** Time stands still while no call is under way, so that the machine's speed has no effect. */
-  async #finish<Result>(work: Promise<Result>): Promise<Result> {
-    let isDone = false;
-    void Promise.allSettled([work]).then(() => (isDone = true));
-    while (!isDone) await this.pass(this.#calls > 0 ? 25 : 0);
-    return work;
   }
 }

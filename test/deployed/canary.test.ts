@@ -42,12 +42,12 @@ test("the default canary is not in a region with too few requests, so a good ver
   site.repeat(15, "weur", PAGE);
   site.repeat(4, "apac", PAGE);
   await site.pass(7 * MINUTE);
-  expect(await site.apply(HARMLESS)).toMatchObject({ region: "weur", hasPassed: true });
+  expect(await site.applyWithCanary(HARMLESS)).toMatchObject({ region: "weur", hasPassed: true });
 });
 
 test("a version that breaks every page does not pass just after a scan, and --canary none is not advised", async () => {
   const site = await siteAfter([], [{ status: "4xx", times: 200 }]);
-  const { hasPassed, reason } = await site.apply(WRONG_REWRITE);
+  const { hasPassed, reason } = await site.applyWithCanary(WRONG_REWRITE);
   expect(hasPassed).toBe(false);
   expect(reason).toMatch(/^it had only 0 successful requests.* of its \d+ responses were errors$/);
 });
@@ -59,7 +59,7 @@ test("a waiting room's queue is not usual, so even a good version fails beside i
   site.repeat(90, "enam", PAGE);
   await site.pass(5 * MINUTE);
   const harmless = withRoute({ actions: { waitingRoom, response: { set: { "X-Note": "new" } } } });
-  expect(await site.apply(harmless)).toMatchObject({
+  expect(await site.applyWithCanary(harmless)).toMatchObject({
     hasPassed: false,
     reason: expect.stringMatching(/were errors, and 0 % are usual$/),
   });
@@ -76,7 +76,7 @@ describe("a deployed edge's own response", () => {
     const site = new CanarySite({ regions: ["enam", "apac"], settings: withRoute(blog), statusAt });
     await site.applyAtOnce(withBlog(withRoute({})));
     site.repeat(30, "apac", PAGE);
-    const verdict = await site.apply(withBlog(withRoute({ match })), { canary: "apac" });
+    const verdict = await site.applyWithCanary(withBlog(withRoute({ match })), { canary: "apac" });
     expect(verdict).toMatchObject({
       hasPassed: false,
       reason: expect.stringMatching(/were errors, and 0 % are usual$/),
@@ -88,7 +88,7 @@ describe("a deployed edge's own response", () => {
     site.repeat(30, "apac", PAGE);
     site.repeat(300, "apac", PAGE, "203.0.113.9");
     const limit = withRoute({ actions: { rateLimit: { requests: 10, perSeconds: 10 } } });
-    expect(await site.apply(limit, { canary: "apac" })).toMatchObject({ hasPassed: true });
+    expect(await site.applyWithCanary(limit, { canary: "apac" })).toMatchObject({ hasPassed: true });
   });
 });
 
@@ -126,11 +126,11 @@ describe("a rule's responses, which count in the first region", () => {
     test("do not make that region the canary", async () => {
       const site = siteWith(path, 20);
       await site.pass(7 * MINUTE);
-      expect(await site.apply(withRules(WRONG_REWRITE))).toMatchObject({ region: "weur", hasPassed: false });
+      expect(await site.applyWithCanary(withRules(WRONG_REWRITE))).toMatchObject({ region: "weur", hasPassed: false });
     });
 
     test("do not prove a version there", async () => {
-      const verdict = await siteWith(path, 20).apply(withRules(WRONG_REWRITE), { canary: "enam" });
+      const verdict = await siteWith(path, 20).applyWithCanary(withRules(WRONG_REWRITE), { canary: "enam" });
       expect(verdict).toMatchObject({ hasPassed: false, reason: expect.stringMatching(/^it had only 0 successful/) });
     });
   });
@@ -138,7 +138,7 @@ describe("a rule's responses, which count in the first region", () => {
   test("a few refusals in that idle region excuse no errors elsewhere", async () => {
     const site = siteWith("/closed", 6);
     await site.pass(2 * MINUTE);
-    const verdict = await site.apply(withRules(WRONG_CUPS), { canary: "weur", trialSeconds: 120 });
+    const verdict = await site.applyWithCanary(withRules(WRONG_CUPS), { canary: "weur", trialSeconds: 120 });
     expect(verdict).toMatchObject({ hasPassed: false, reason: expect.stringMatching(/and 0 % are usual$/) });
   });
 });
@@ -153,7 +153,7 @@ describe("the usual share of errors", () => {
   ])("leaves out %s, so a version that breaks half of the requests fails", async ([, longAgo]) => {
     const site = await siteAfter(longAgo, [clean]);
     site.repeat(20, "enam", "/shop/cups");
-    expect(await site.apply(WRONG_CUPS)).toMatchObject({
+    expect(await site.applyWithCanary(WRONG_CUPS)).toMatchObject({
       hasPassed: false,
       reason: expect.stringContaining("and 0 %"),
     });
@@ -163,13 +163,13 @@ describe("the usual share of errors", () => {
     const site = await siteAfter([clean], []);
     site.repeat(10, "enam", "/shop/gone");
     await site.pass(3 * MINUTE);
-    expect(await site.apply(HARMLESS)).toMatchObject({ hasPassed: true });
+    expect(await site.applyWithCanary(HARMLESS)).toMatchObject({ hasPassed: true });
   });
 
   test("is that of the site's whole life after twenty quiet minutes", async () => {
     const site = await siteAfter([scan, clean], []);
     site.repeat(20, "enam", "/shop/gone");
-    expect(await site.apply(HARMLESS)).toMatchObject({ hasPassed: true });
+    expect(await site.applyWithCanary(HARMLESS)).toMatchObject({ hasPassed: true });
   });
 });
 
@@ -181,7 +181,7 @@ test.for([
   const site = siteIn("enam");
   site.repeat(300, "enam", PAGE);
   await site.pass(10_000);
-  const { reason } = await site.apply(HARMLESS, { trialSeconds });
+  const { reason } = await site.applyWithCanary(HARMLESS, { trialSeconds });
   expect(reason).toBe(`it passed a canary of ${lasts} seconds in enam`);
 });
 
@@ -190,7 +190,7 @@ test("the region is chosen for the 20 seconds that a canary of 5 lasts, so it is
   site.repeat(240, "enam", PAGE);
   site.repeat(90, "weur", PAGE);
   await site.pass(2.5 * MINUTE);
-  expect(await site.apply(HARMLESS, { trialSeconds: 5 })).toMatchObject({ region: "weur", hasPassed: true });
+  expect(await site.applyWithCanary(HARMLESS, { trialSeconds: 5 })).toMatchObject({ region: "weur", hasPassed: true });
 });
 
 test.for([

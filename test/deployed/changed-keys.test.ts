@@ -15,11 +15,9 @@ beforeAll(async () => {
 function keyedIn(keyed: string): SlowSite {
   const pageAt = (_, { headers }) => ({ body: headers.get("x-tenant") ?? "guest" });
   const site = new SlowSite(start, { pageAt });
-  const { platform } = site;
   const routes = [{ name: "all", origin: "site", key: { headers: ["X-Tenant"] } }];
-  const deployed = { MERIDIAN_CONFIG: compiledText({ ...platform.parts.config, routes }) };
-  const envOf = platform.env.bind(platform);
-  platform.env = (region, ...rest) => ({ ...envOf(region, ...rest), ...(region === keyed && deployed) });
+  const deployed = { MERIDIAN_CONFIG: compiledText({ ...site.platform.parts.config, routes }) };
+  site.bind((place) => (place === keyed ? deployed : {}));
   return site;
 }
 

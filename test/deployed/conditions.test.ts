@@ -41,7 +41,7 @@ async function siteWith(headers, { compresses = false, route = {} } = {}) {
   };
   async function get(requestHeaders, from = "AMS") {
     const sent = { "user-agent": "python-requests/2.32", "cf-connecting-ip": "198.51.100.7", ...requestHeaders };
-    const response = await site.until(site.platform.serve(site.edge(from, 0), "a.csv", { headers: sent }));
+    const response = await site.until(site.send("/a.csv", { from, headers: sent }));
     const text = await site.until(response.text());
     await site.pass(2_000);
     return { status: response.status, text, headers: Object.fromEntries(response.headers) };
@@ -158,7 +158,7 @@ test("curl keeps no script out of the cache that varies by User-Agent, and has a
   const site = await SlowSite.start(script, { pageAt });
   async function costOf(count, headers) {
     for (let turn = 0; turn < count; turn++) {
-      await site.until(site.platform.serve(site.edge("IAD", 0), "a.js", { headers }).then((got) => got.text()));
+      await site.until(site.send("/a.js", { headers }).then((got) => got.text()));
       await site.pass(3_000);
     }
     return site.requests.splice(0).length;

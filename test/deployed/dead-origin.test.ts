@@ -15,12 +15,12 @@ test("a dead origin is reported after its meter has restarted, until it responds
   isDown = true;
   for (const path of ["/a", "/b", "/c"]) await site.get(path);
   await site.pass(600_000);
-  site.platform.deploy(site.platform.parts.config);
+  site.deploy();
   expect(await stats()).toContain("failedSecondsAgo");
 
   isDown = false;
   await site.get("/a");
   await site.pass(120_000);
-  site.platform.deploy(site.platform.parts.config);
+  site.deploy();
   expect(await stats()).not.toContain("failedSecondsAgo");
 });

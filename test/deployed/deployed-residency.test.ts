@@ -3,11 +3,8 @@
 // An applied residency is one that 0.26 had stored.
 
 import { expect, test } from "vitest";
-import { withSiteActions } from "../../config/schema/site-actions.ts";
-import { compiledText } from "../../config/version/compiled.ts";
-import { neverCachedRoutes, settingsText, unchangedRoutes, withSettings } from "../../config/version/settings.ts";
 import { scriptOf } from "../cost/isolate.node.ts";
-import { FREE } from "../cost/platform.node.ts";
+import { navigationHeaders } from "../fixtures/browser-headers.ts";
 import { storeGuardsLikeEarlierHubs } from "./reconfigured-site.node.ts";
 import { DATA_CENTRES, SlowSite } from "./slow-site.node.ts";
 
@@ -24,7 +21,6 @@ const SILENT = [600_000, 0];
 async function siteWithShards() {
   const site = await SlowSite.start(start, { shards: 2, pageAt: () => ({}) });
   const { platform } = site;
-  const configWith = (routes) => ({ ...platform.parts.config, routes });
   let isolate = 0;
   return {
     site,
@@ -34,21 +30,16 @@ async function siteWithShards() {
         for (const from of DATA_CENTRES) await site.until(site.visit(`/page/${visit % PAGES}`, { from, isolate }));
       await site.pass(60_000);
     },
-    async apply(routes) {
-      const before = withSiteActions(JSON.parse(compiledText(platform.parts.config)).config);
-      const settings = settingsText(configWith(routes));
-      const after = withSettings(before, settings).config;
-      const { settled } = await site.until(platform.beginLook("hub:enam", "/rollout"));
-      const effects = { kept: unchangedRoutes(before, after), neverCached: neverCachedRoutes(before, after) };
-      const command = { v: 1, by: "test", settings, ...effects, replaces: settled };
-      await site.until(platform.command("enam", "/versions", command));
-      await site.pass(30_000);
-    },
-    deploy(routes) {
-      platform.deploy(configWith(routes));
+    apply: (routes) => site.apply({ routes }),
+    deploy(change) {
+      site.deploy(change);
       isolate += 1;
     },
-    check: () => site.until(site.edge("IAD", isolate).script.matchOfRegions(platform.env("IAD", FREE, "edge"))),
+    check() {
+      // Each check reaches an isolate of the latest deployment.
+      const { script, env } = site.edge("IAD", isolate);
+      return site.until(script.matchOfRegions(env));
+    },
     pagesIn: (...regions) =>
       regions.map((region) => platform.diskOf(region).filter((head) => head.includes("/page/")).length),
   };
@@ -57,20 +48,21 @@ async function siteWithShards() {
 test("a deployment with a residency empties the excluded regions without a visitor", async () => {
   const { fillDisks, deploy, check, pagesIn } = await siteWithShards();
   await fillDisks();
-  deploy(RESIDENT);
+  deploy({ routes: RESIDENT });
   expect(pagesIn("enam", "weur", "apac")).toEqual([PAGES, PAGES, PAGES]);
   expect(await check()).toBe("same");
   expect(pagesIn("enam", "weur", "apac")).toEqual([0, PAGES, 0]);
 });
 
 test("an edge of the deployment before gets its pages, but leaves none in an excluded region", async () => {
-  const { site, platform, deploy, check, pagesIn } = await siteWithShards();
-  const [edge, env] = [site.edge("NRT", 0), platform.env("NRT", FREE, "edge")];
-  deploy(RESIDENT);
+  const { site, deploy, check, pagesIn } = await siteWithShards();
+  site.edge("NRT", "earlier");
+  deploy({ routes: RESIDENT });
   expect(await check()).toBe("same");
-  const old = { ...edge, script: { serve: (request, _, ...rest) => edge.script.serve(request, env, ...rest) } };
   for (let visit = 0; visit < 4; visit++) {
-    const response = await site.until(platform.serve(old, "page/1"));
+    const response = await site.until(
+      site.send("/page/1", { from: "NRT", isolate: "earlier", headers: navigationHeaders(0) }),
+    );
     expect([response.status, await response.text()]).toEqual([200, "/page/1"]);
   }
   await site.pass(60_000);
@@ -82,7 +74,7 @@ test.each(["hub", "shard"])("that also holds over an applied version if each %s 
   await apply([{ name: "news", origin: "site", match: { paths: ["/news/*"] } }, ...OPEN]);
   await fillDisks();
   platform.isBehind = (name) => name.startsWith(late);
-  deploy(RESIDENT);
+  deploy({ routes: RESIDENT });
   expect(await check()).toBe("regions-behind");
   // The shards still hold the leases from the first check.
   platform.isBehind = () => false;
@@ -95,7 +87,7 @@ test("deploying a residency that is already applied keeps the other pages, altho
   await apply(RESIDENT_RECORDS);
   await fillDisks();
   platform.isBehind = (name) => name.startsWith("shard");
-  deploy(RESIDENT_RECORDS);
+  deploy({ routes: RESIDENT_RECORDS });
   expect(await check()).toBe("regions-behind");
   await site.pass(3_000);
   platform.isBehind = () => false;
@@ -104,12 +96,12 @@ test("deploying a residency that is already applied keeps the other pages, altho
 });
 
 test("adding a region under an applied residency keeps the other pages, although the shards restart first", async () => {
-  const { platform, fillDisks, apply, check, pagesIn } = await siteWithShards();
+  const { platform, fillDisks, apply, deploy, check, pagesIn } = await siteWithShards();
   await apply(RESIDENT_RECORDS);
   await fillDisks();
   const { config } = platform.parts;
   platform.isBehind = (name) => /^hub:(enam|weur|apac)/.test(name);
-  platform.deploy({ ...config, regions: { ...config.regions, oc: { shards: 2 } } });
+  deploy({ regions: { ...config.regions, oc: { shards: 2 } } });
   expect(await check()).toBe("regions-behind");
   platform.isBehind = () => false;
   expect(await check()).toBe("same");
@@ -124,7 +116,7 @@ test("a silent hub makes no shard forget an applied residency", async () => {
   const applied = versions().map((stored) => stored.get("versions").active);
   expect(applied).not.toContainEqual({});
   platform.delays = (name) => (name === "hub:apac" ? SILENT : [0, 0]);
-  deploy(OPEN);
+  deploy({ routes: OPEN });
   expect(await check()).toBe("regions-silent");
   expect(versions().map((stored) => stored.get("versions").active)).toEqual(applied);
   platform.delays = () => [0, 0];

@@ -6,7 +6,8 @@ import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { signatureParameters, signedUrlText } from "../../config/runtime/url/signed-url.ts";
 import { START, scriptOf } from "../cost/isolate.node.ts";
 import { ROWS_ARE_DROPPED, ROWS_NEED_A_PURGE, ROWS_STAY_RIGHT } from "../fixtures/earlier-rows.ts";
-import { ReconfiguredSite, SECRETS } from "./reconfigured-site.node.ts";
+import { reconfiguredSite, SECRETS } from "./reconfigured-site.node.ts";
+import { oneRoute } from "./whole-site.node.ts";
 
 const start = await scriptOf();
 const macOf = (data) => createHmac("sha256", SECRETS.URL_KEY).update(data).digest();
@@ -28,10 +29,10 @@ const SIGNED_PATH = `${PATH}?${signatureParameters(GRANT, "first", SIGNATURE)}`;
 async function responseAfter(deployments: readonly object[]) {
   const [first, ...later] = deployments.map((route) => ({ edgeCache: "never", ...route }));
   const otherOrigins = { other: { url: "https://other.test", shield: "enam" } };
-  const site = new ReconfiguredSite(start, { route: first, otherOrigins });
+  const site = reconfiguredSite(start, { route: first, otherOrigins });
   let isolate = 0;
   const visit = async (route) => {
-    const response = await site.get(route.actions?.signed ? SIGNED_PATH : PATH, {}, { from: "IAD", isolate });
+    const response = await site.image(route.actions?.signed ? SIGNED_PATH : PATH, {}, { from: "IAD", isolate });
     await site.pass(5_000);
     return response;
   };
@@ -41,7 +42,7 @@ async function responseAfter(deployments: readonly object[]) {
   site.source.text = "new";
   let response = stored;
   for (const route of later) {
-    site.deploy(route);
+    site.deploy(oneRoute(route));
     isolate += 1;
     response = await visit(route);
   }

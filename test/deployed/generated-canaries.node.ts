@@ -221,8 +221,8 @@ export async function canaryOf(seed: number, kind: SiteKind): Promise<Result> {
   const timeUntil = (at: number): number => appliedAt + at - site.time.now;
   for (const { at, region, address, page, parts } of views.filter((view) => view.at >= FIRST_SENT)) {
     site.time.at(timeUntil(at), async () => {
-      if ((await site.send(region, page, address)) < 400)
-        for (const path of parts) void site.send(region, path, address);
+      if ((await site.open(region, page, address)) < 400)
+        for (const path of parts) void site.open(region, path, address);
     });
   }
   for (let to = FIRST_SENT - 19 * MINUTE; to <= FIRST_SENT; to += MINUTE) {
@@ -235,5 +235,5 @@ export async function canaryOf(seed: number, kind: SiteKind): Promise<Result> {
   const counted = requestsIn(views, 0, 3 * MINUTE).filter(({ isByRule }) => !isByRule);
   const during = Map.groupBy(counted, ({ region }) => region);
   const hasTraffic = [...during.values()].some(({ length }) => length >= 30);
-  return { seed, version, quality, hasTraffic, ...(await site.apply(completed(settings))) };
+  return { seed, version, quality, hasTraffic, ...(await site.applyWithCanary(completed(settings))) };
 }

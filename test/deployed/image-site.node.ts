@@ -4,8 +4,8 @@
 import { BROWSER_ACCEPT } from "../../config/runtime/http/browser-headers.ts";
 import { compiledText } from "../../config/version/compiled.ts";
 import type { StartIsolate } from "../cost/isolate.node.ts";
-import { waited } from "../cost/platform.node.ts";
 import { type SiteOptions, SlowSite } from "./slow-site.node.ts";
+import { oneRoute } from "./whole-site.node.ts";
 
 /** `without`: the regions and data centres whose deployment has no `images`. */
 type Options = Partial<SiteOptions> & { readonly bytes?: number; readonly without?: readonly string[] };
@@ -33,31 +33,24 @@ export class ImageSite extends SlowSite {
     });
     this.source = source;
     this.without = without;
-    const { platform } = this;
-    const earlier = compiledText({ ...platform.parts.config, routes: [{ name: "all", origin: "site" }] });
-    const envOf = platform.env.bind(platform);
+    const earlier = compiledText({ ...this.platform.parts.config, ...oneRoute() });
     const IMAGES = { input: (body: ReadableStream) => this.#handle(body) };
-    platform.env = (place, ...rest) => ({
-      ...envOf(place, ...rest),
-      ...(this.without.includes(place) ? { MERIDIAN_CONFIG: earlier } : { IMAGES }),
-    });
+    this.bind((place) => (this.without.includes(place) ? { MERIDIAN_CONFIG: earlier } : { IMAGES }));
   }
 
   /** The request of an `<img>`. It ends only while time passes. */
   async load(path: string, more: object = {}, { from = "AMS", method = "GET", isolate = 0 } = {}) {
     const requestHeaders = { accept: BROWSER_ACCEPT.image[0], "cf-connecting-ip": "198.51.100.7", ...more };
     const startedAt = this.time.now;
-    const response = await this.platform.serve(this.edge(from, isolate), path.slice(1), {
-      method,
-      headers: requestHeaders,
-    });
+    const response = await this.send(path, { from, isolate, method, headers: requestHeaders });
     const headers = Object.fromEntries(response.headers);
     const reason = /meridian-image;detail=([\w-]+)/.exec(headers["cache-status"] ?? "")?.[1];
     const text = (await response.text()).trim();
     return { status: response.status, headers, reason, text, took: this.time.now - startedAt };
   }
 
-  get(...request: Parameters<ImageSite["load"]>) {
+  /** The same, while time passes. */
+  image(...request: Parameters<ImageSite["load"]>) {
     return this.until(this.load(...request));
   }
 
@@ -69,7 +62,7 @@ export class ImageSite extends SlowSite {
         service.calls += 1;
         service.mostAtOnce = Math.max(service.mostAtOnce, ++service.atOnce);
         const text = (await new Response(body).text()).trim();
-        await waited(this.time, service.takes);
+        await this.wait(service.takes);
         service.atOnce -= 1;
         if (service.refuses) throw new Error("not an image");
         return { contentType: () => format, response: () => new Response(`${width ?? "full"} ${format} ${text}`) };

@@ -14,7 +14,7 @@ beforeAll(async () => {
 
 async function siteWith(options: ConstructorParameters<typeof ImageSite>[1] = {}): Promise<ImageSite> {
   const site = new ImageSite(start, options);
-  await site.get("/start");
+  await site.image("/start");
   await site.pass(5_000);
   site.source.statuses.length = 0;
   return site;
@@ -36,12 +36,12 @@ describe("a size", () => {
 
   test("follows Accept, and leaves downloads, hashes and pages alone", async () => {
     const site = await siteWith({ pageAt: (_, { url }) => ({ body: new URL(url).search || "old" }) });
-    expect(await site.get("/a.jpg")).toMatchObject({ text: "full image/webp old", headers: { vary: "Accept" } });
-    expect((await site.get(SIZE, { accept: "image/webp;q=0,*/*" })).text).toBe("640 image/jpeg old");
-    const download = await site.get("/a.jpg", { accept: BROWSER_ACCEPT.document[0] });
+    expect(await site.image("/a.jpg")).toMatchObject({ text: "full image/webp old", headers: { vary: "Accept" } });
+    expect((await site.image(SIZE, { accept: "image/webp;q=0,*/*" })).text).toBe("640 image/jpeg old");
+    const download = await site.image("/a.jpg", { accept: BROWSER_ACCEPT.document[0] });
     expect(download).toMatchObject({ text: "old", headers: { vary: "Accept", "cache-control": "max-age=3600" } });
-    expect((await site.get("/a.jpg?h=5f")).text).toBe("full image/webp ?h=5f");
-    expect((await site.get("/search?w=5&q=tea")).text).toBe("?w=5&q=tea");
+    expect((await site.image("/a.jpg?h=5f")).text).toBe("full image/webp ?h=5f");
+    expect((await site.image("/search?w=5&q=tea")).text).toBe("?w=5&q=tea");
   });
 
   test.each([
@@ -57,19 +57,19 @@ describe("a size", () => {
     { bytes: 2.5 * MiB, shards: 2 },
   ])("is made once, and a second one without the origin, with %j", async (options) => {
     const site = await siteWith(options);
-    for (const cookie of ["a=1", "PHPSESSID=ann", "a=2"]) expect((await site.get(SIZE, { cookie })).text).toBe(OLD);
+    for (const cookie of ["a=1", "PHPSESSID=ann", "a=2"]) expect((await site.image(SIZE, { cookie })).text).toBe(OLD);
     await site.pass(60_000);
-    expect((await site.get("/a.jpg?width=300")).text).toBe("384 image/webp old");
+    expect((await site.image("/a.jpg?width=300")).text).toBe("384 image/webp old");
     const scout = options.route?.sameForAll ? [] : [200];
     expect([site.service.calls, site.source.statuses]).toEqual([2, [...scout, 200]]);
   });
 
   test("is stored after a HEAD, is sent whole for a range, and is revalidated by its tag", async () => {
     const site = await siteWith();
-    const { headers, text } = await site.get(SIZE, {}, { method: "HEAD" });
+    const { headers, text } = await site.image(SIZE, {}, { method: "HEAD" });
     expect([text, headers["content-type"]]).toEqual(["", "image/webp"]);
-    expect(await site.get(SIZE, { range: "bytes=2-" })).toMatchObject({ status: 200, text: OLD });
-    expect(await site.get(SIZE, { "if-none-match": headers.etag })).toMatchObject({ status: 304, reason: undefined });
+    expect(await site.image(SIZE, { range: "bytes=2-" })).toMatchObject({ status: 200, text: OLD });
+    expect(await site.image(SIZE, { "if-none-match": headers.etag })).toMatchObject({ status: 304, reason: undefined });
     expect(site.service.calls).toBe(1);
   });
 
@@ -78,12 +78,12 @@ describe("a size", () => {
     ["public", { fileSeconds: 100 }],
   ])("expires with its original (%s, %j), and then costs only a 304", async (cacheControl, ttl) => {
     const site = await siteWith({ route: { ttl }, pageAt: () => ({ cacheControl }) });
-    await site.get("/a.jpg");
+    await site.image("/a.jpg");
     await site.pass(60_000);
-    await site.get(SIZE);
-    expect((await site.get(SIZE)).headers["cache-status"]).toMatch(/^meridian-(shard|edge);hit/);
+    await site.image(SIZE);
+    expect((await site.image(SIZE)).headers["cache-status"]).toMatch(/^meridian-(shard|edge);hit/);
     await site.pass(50_000);
-    expect(await site.get(SIZE)).toMatchObject({ text: OLD, headers: { "content-type": "image/webp" } });
+    expect(await site.image(SIZE)).toMatchObject({ text: OLD, headers: { "content-type": "image/webp" } });
     expect([site.service.calls, site.source.statuses]).toEqual([2, [200, 200, 304]]);
   });
 
@@ -95,8 +95,8 @@ describe("a size", () => {
   ])("of %s as %s with %j is made only for a width, because it may be lossless", async (path, type, body) => {
     const site = await siteWith({ pageAt: () => ({ body, headers: { "content-type": type } }) });
     const unchanged = { text: body, reason: undefined, headers: { "cache-control": "max-age=3600" } };
-    for (let turn = 0; turn < 3; turn++) expect(await site.get(path)).toMatchObject(unchanged);
-    expect((await site.get(`${path}?w=640`)).text).toBe(`640 image/webp ${body}`);
+    for (let turn = 0; turn < 3; turn++) expect(await site.image(path)).toMatchObject(unchanged);
+    expect((await site.image(`${path}?w=640`)).text).toBe(`640 image/webp ${body}`);
   });
 
   test.each([
@@ -108,17 +108,17 @@ describe("a size", () => {
     [{}, { "content-type": "" }],
   ])("reaches its first visitor, who sends %j, from an origin that sends %j", async (requestHeaders, headers) => {
     const site = await siteWith({ pageAt: () => ({ headers }) });
-    expect((await site.get(SIZE, requestHeaders)).text).toBe(OLD);
+    expect((await site.image(SIZE, requestHeaders)).text).toBe(OLD);
     expect(site.source.statuses).toHaveLength(2);
   });
 
   test("is served stale while the origin fails", async () => {
     let status: number | undefined;
     const site = await siteWith({ pageAt: () => ({ status, cacheControl: "max-age=2, stale-if-error=600" }) });
-    await site.get(SIZE);
+    await site.image(SIZE);
     status = 503;
     await site.pass(5_000);
-    expect((await site.get(SIZE)).text).toBe(OLD);
+    expect((await site.image(SIZE)).text).toBe(OLD);
   });
 });
 
@@ -131,7 +131,7 @@ describe("a purge", () => {
     [{ kind: "tag", tag: "photo" }, 30_000],
   ] as const)("%j covers a stored size, and one that takes %d ms to make", async (scope, takes) => {
     const site = await siteWith();
-    await site.get("/a.jpg");
+    await site.image("/a.jpg");
     site.service.takes = takes;
     const early = site.load(SIZE);
     await site.pass(1_000);
@@ -140,8 +140,8 @@ describe("a purge", () => {
     await site.until(site.platform.purge("weur", scope));
     await site.pass(takes + 2_000);
     expect((await early).text).toMatch(/new$/);
-    for (const from of ["AMS", "IAD"]) expect((await site.get(SIZE, {}, { from })).text).toBe(NEW);
-    expect((await site.get("/a.jpg")).text).toBe("full image/webp new");
+    for (const from of ["AMS", "IAD"]) expect((await site.image(SIZE, {}, { from })).text).toBe(NEW);
+    expect((await site.image("/a.jpg")).text).toBe("full image/webp new");
   });
 
   test("that gives the origin time to settle causes no transformation of the old picture", async () => {
@@ -149,18 +149,18 @@ describe("a purge", () => {
     const purge = { v: 1, scopes: [{ kind: "tag", tag: "photo" }], severity: "hard", by: "test", wait: "accepted" };
     await site.until(site.platform.command("weur", "/purges", { ...purge, timeoutSeconds: 10, settleSeconds: 10 }));
     await site.pass(1_000);
-    expect([(await site.get(SIZE)).reason, site.service.calls]).toEqual(["settling", 0]);
+    expect([(await site.image(SIZE)).reason, site.service.calls]).toEqual(["settling", 0]);
     site.source.text = "new";
     await site.pass(61_000);
-    expect((await site.get(SIZE)).text).toBe(NEW);
+    expect((await site.image(SIZE)).text).toBe(NEW);
   });
 
   test("is not needed after a PUT", async () => {
     const site = await siteWith();
-    await site.get(SIZE);
+    await site.image(SIZE);
     site.source.text = "new";
-    await site.get("/a.jpg", {}, { method: "PUT" });
-    expect((await site.get(SIZE)).text).toBe(NEW);
+    await site.image("/a.jpg", {}, { method: "PUT" });
+    expect((await site.image(SIZE)).text).toBe(NEW);
   });
 });
 
@@ -176,13 +176,13 @@ describe("the original stands in", () => {
   ])("as %s for %j", async (reason, page, bytes) => {
     const site = await siteWith({ bytes, pageAt: () => page });
     const headers = { "cache-control": page.cacheControl ?? "max-age=3600" };
-    for (let turn = 0; turn < 3; turn++) expect(await site.get(SIZE)).toMatchObject({ reason, text: "old", headers });
+    for (let turn = 0; turn < 3; turn++) expect(await site.image(SIZE)).toMatchObject({ reason, text: "old", headers });
     expect(site.service.calls).toBe(0);
   });
 
   test("without a body for a HEAD, although its scout is a GET", async () => {
     const site = await siteWith({ pageAt: () => ({ cacheControl: "private" }) });
-    expect(await site.get(SIZE, {}, { method: "HEAD" })).toMatchObject({ status: 200, reason: "private", text: "" });
+    expect(await site.image(SIZE, {}, { method: "HEAD" })).toMatchObject({ status: 200, reason: "private", text: "" });
   });
 
   test.each([
@@ -191,7 +191,7 @@ describe("the original stands in", () => {
   ])("after a failure, which shortens %s to %s", async (cacheControl, shortened) => {
     const site = await siteWith({ pageAt: () => ({ cacheControl }) });
     site.service.refuses = true;
-    expect(await site.get(SIZE)).toMatchObject({ reason: "failed", headers: { "cache-control": shortened } });
+    expect(await site.image(SIZE)).toMatchObject({ reason: "failed", headers: { "cache-control": shortened } });
   });
 
   test.each([
@@ -203,21 +203,21 @@ describe("the original stands in", () => {
     ["private", { "accept-language": "fr" }, { vary: "Accept-Language" }],
   ])("as %s for a visitor with %j, though guests get a size", async (reason, requestHeaders, headers) => {
     const site = await siteWith({ pageAt: () => ({ headers }) });
-    expect((await site.get(SIZE)).text).toBe(OLD);
-    expect(await site.get(SIZE, requestHeaders)).toMatchObject({ reason, text: "old" });
+    expect((await site.image(SIZE)).text).toBe(OLD);
+    expect(await site.image(SIZE, requestHeaders)).toMatchObject({ reason, text: "old" });
   });
 
   test("if the origin refuses anonymous requests, and that refusal is not cached", async () => {
     const site = await siteWith({ pageAt: (_, { headers }) => (headers.has("referer") ? {} : { status: 404 }) });
-    expect(await site.get(SIZE, { referer: SITE })).toMatchObject({ status: 200, reason: "status" });
+    expect(await site.image(SIZE, { referer: SITE })).toMatchObject({ status: 200, reason: "status" });
   });
 
   test("for a captcha, but not for a picture that the origin confirms", async () => {
     let serial = 0;
     const pageAt = (path: string) => ({ cacheControl: "max-age=0", body: path === "/a.jpg" ? "old" : `${++serial}` });
     const site = await siteWith({ pageAt });
-    expect((await site.get("/captcha.jpg")).reason).toBe("private");
-    for (const text of ["old", OLD, OLD]) expect((await site.get(SIZE)).text).toBe(text);
+    expect((await site.image("/captcha.jpg")).reason).toBe("private");
+    for (const text of ["old", OLD, OLD]) expect((await site.image(SIZE)).text).toBe(text);
     expect(site.service.calls).toBe(1);
   });
 
@@ -226,10 +226,10 @@ describe("the original stands in", () => {
     const site = await siteWith({ route: { images: { perDay: 1 }, ttl: { edgeSeconds: 900 } }, pageAt });
     site.service.refuses = true;
     const standIn = { text: "old", reason: "failed", headers: { "cache-control": "public, max-age=60" } };
-    for (let turn = 0; turn < 3; turn++) expect(await site.get(SIZE)).toMatchObject(standIn);
+    for (let turn = 0; turn < 3; turn++) expect(await site.image(SIZE)).toMatchObject(standIn);
     site.service.refuses = false;
     await site.pass(61_000);
-    expect((await site.get(SIZE, { "if-modified-since": "Fri, 01 Jan 2100 00:00:00 GMT" })).text).toBe(OLD);
+    expect((await site.image(SIZE, { "if-modified-since": "Fri, 01 Jan 2100 00:00:00 GMT" })).text).toBe(OLD);
     expect(site.service.calls).toBe(2);
   });
 
@@ -240,16 +240,16 @@ describe("the original stands in", () => {
     expect(crowd.map(({ text, reason, took }) => [text, reason, took < 17_000])).toEqual(
       Array(3).fill(["old", "slow", true]),
     );
-    expect((await site.get(SIZE)).took).toBeLessThan(1_000);
+    expect((await site.image(SIZE)).took).toBeLessThan(1_000);
     await site.pass(30_000);
-    expect([(await site.get(SIZE)).text, site.service.calls]).toEqual([OLD, 1]);
+    expect([(await site.image(SIZE)).text, site.service.calls]).toEqual([OLD, 1]);
   });
 
   test("for a larger result, which is paid for once", async () => {
     const site = await siteWith({ bytes: 5 });
-    await site.get(SIZE);
+    await site.image(SIZE);
     await site.pass(120_000);
-    expect(await site.get(SIZE)).toMatchObject({ text: "old", reason: "not-smaller" });
+    expect(await site.image(SIZE)).toMatchObject({ text: "old", reason: "not-smaller" });
     expect(site.service.calls).toBe(1);
   });
 
@@ -257,13 +257,13 @@ describe("the original stands in", () => {
     const site = await siteWith({ route: { images: { perDay: 2 } }, pageAt: (_, { url }) => ({ body: url }) });
     await site.until(Promise.all([1, 2, 3, 4].map((at) => site.load(`${SIZE}&x=${at}`))));
     await site.pass(600_000);
-    expect([(await site.get(SIZE)).reason, site.service.calls]).toEqual(["per-day", 2]);
+    expect([(await site.image(SIZE)).reason, site.service.calls]).toEqual(["per-day", 2]);
   });
 
   test("if no shard responds, and the origin then gets the visitor's own request", async () => {
     const site = await siteWith({ pageAt: (_, { headers }) => ({ body: headers.get("cookie") ?? "guest" }) });
     site.platform.fault = "refused";
-    expect(await site.get(SIZE, { cookie: "id=ann" })).toMatchObject({ text: "id=ann", reason: "unavailable" });
+    expect(await site.image(SIZE, { cookie: "id=ann" })).toMatchObject({ text: "id=ann", reason: "unavailable" });
   });
 });
 
@@ -302,7 +302,7 @@ describe("visitors get the same pictures with and without images", () => {
     const site = await siteWith({ route: { images }, pageAt: (_, request) => respond(request) });
     // A site in use has spent its early fills.
     for (const from of DATA_CENTRES)
-      for (let file = 0; file < 6; file++) await site.get(`/${from}/${file}.gif`, {}, { from });
+      for (let file = 0; file < 6; file++) await site.image(`/${from}/${file}.gif`, {}, { from });
     const views = [];
     for (let visitor = 0; visitor < 12; visitor++, await site.pass(pause))
       views.push(site.load(SIZE, { cookie: cookie(visitor), referer: SITE }, { from: DATA_CENTRES[visitor % 3] }));
@@ -331,13 +331,13 @@ describe("during a rollback to a deployment without images", () => {
     [["weur", "enam"], { text: "old", reason: "unavailable", headers: { "cache-control": "max-age=60" } }],
   ])("that has reached %j, no original is taken for a size", async (without, expected) => {
     const site = await siteWith({ without });
-    for (let turn = 0; turn < 3; turn++) expect(await site.get(SIZE)).toMatchObject(expected);
+    for (let turn = 0; turn < 3; turn++) expect(await site.image(SIZE)).toMatchObject(expected);
   });
 
   test("no stored size is taken for an original", async () => {
     const site = await siteWith();
-    for (const path of [SIZE, SIZE, "/a.jpg", "/a.jpg"]) await site.get(path);
+    for (const path of [SIZE, SIZE, "/a.jpg", "/a.jpg"]) await site.image(path);
     site.without = ["AMS"];
-    for (const path of [SIZE, "/a.jpg"]) expect((await site.get(path, {}, { isolate: 1 })).text).toBe("old");
+    for (const path of [SIZE, "/a.jpg"]) expect((await site.image(path, {}, { isolate: 1 })).text).toBe("old");
   });
 });

@@ -1,14 +1,11 @@
 // One region with any number of shards and isolates of the edge: the deployed script on virtual time. It lists the calls
 // that reach each object. Objects have six connections each by default, and are never overloaded.
 
-import { ORIGIN_LIMITS } from "../../origin/limits.ts";
+import type { DataCentreStore } from "../../edge/store/data-centre-store.ts";
 import { emulatedStore } from "../cost/data-centre.ts";
 import type { ObjectClass, StartIsolate } from "../cost/isolate.node.ts";
-import { type Edge, FREE, Platform, passUntil, waited } from "../cost/platform.node.ts";
-import { Usage } from "../cost/usage.ts";
 import { navigationHeaders } from "../fixtures/browser-headers.ts";
-import { Chances } from "../sim/chance.ts";
-import { VirtualTime } from "../sim/scheduler.ts";
+import { oneRoute, type Visited, WholeSite } from "./whole-site.node.ts";
 
 const ISOLATES_PER_DATA_CENTRE = 20;
 
@@ -28,7 +25,7 @@ interface RegionOptions {
   readonly connections?: "unlimited";
 }
 
-interface Visitor {
+interface Client {
   readonly isolate?: number;
   readonly method?: string;
   readonly address?: string;
@@ -37,19 +34,19 @@ interface Visitor {
 }
 
 /** Every path is a page that may be cached for an hour, and accepts POSTs. */
-const origin = async ({ method }: Request): Promise<Response> =>
+const respond = async ({ method }: Request): Promise<Response> =>
   new Response("tea", {
     headers: { "content-type": "text/html", "cache-control": method === "POST" ? "no-store" : "public, max-age=3600" },
   });
 
-export class LargeRegion {
-  readonly time = new VirtualTime();
-  readonly platform: Platform;
+export class LargeRegion extends WholeSite {
   readonly calls: Call[] = [];
-  readonly #edges: readonly Edge[];
+  /** The names of the edge's isolates. */
+  readonly #edges: readonly string[];
+  readonly #stores: readonly DataCentreStore[];
 
   /** A region whose hub has started, and whose calls so far are forgotten. */
-  static async start(start: StartIsolate, options: RegionOptions): Promise<LargeRegion> {
+  static override async start(start: StartIsolate, options: RegionOptions): Promise<LargeRegion> {
     const region = new LargeRegion(start, options);
     await region.platform.look("hub:enam", "/state");
     await region.pass(5_000);
@@ -58,13 +55,9 @@ export class LargeRegion {
   }
 
   constructor(start: StartIsolate, { shards, isolates, routes, connections }: RegionOptions) {
-    const { time } = this;
-    const chances = new Chances(1);
-    this.platform = new Platform({
-      time,
-      usage: new Usage(),
-      chances,
-      start: (around) => {
+    super({
+      world: "one",
+      script: (around) => {
         const script = start(around);
         const watched = (kind: "Shard" | "Hub" | "Meter") => this.#watched(script[kind], connections);
         return { ...script, Shard: watched("Shard"), Hub: watched("Hub"), Meter: watched("Meter") };
@@ -72,44 +65,32 @@ export class LargeRegion {
       config: {
         origins: { site: { url: "https://origin.test", shield: "enam" } },
         regions: { enam: { shards } },
-        routes: routes ?? [{ name: "all", origin: "site" }],
+        routes: routes ?? oneRoute().routes,
       },
-      connections: connections === "unlimited" ? undefined : ORIGIN_LIMITS.platformConnections,
-      origin,
+      connections,
+      respond,
     });
-    const stores = Array.from({ length: Math.ceil(isolates / ISOLATES_PER_DATA_CENTRE) }, () => emulatedStore(time));
-    this.#edges = Array.from({ length: isolates }, (_, index) => ({
-      colo: "IAD",
-      store: stores[index % stores.length],
-      script: start({ time, chance: chances.of(`edge ${index}`), fetch: this.platform.fetching(FREE), timers: FREE }),
-    }));
+    this.#edges = Array.from({ length: isolates }, (_, index) => `edge ${index}`);
+    this.#stores = Array.from({ length: Math.ceil(isolates / ISOLATES_PER_DATA_CENTRE) }, () =>
+      emulatedStore(this.time),
+    );
   }
 
-  /** A visitor's request. It ends only while time passes. */
-  async visit(path: string, { isolate = 0, method = "GET", address = "198.51.100.7", after = 0 }: Visitor = {}) {
-    await waited(this.time, after);
-    const sentAt = this.time.now;
+  /** A visit of a client that takes no compressed response. It ends only while time passes. */
+  open(path: string, { isolate = 0, address = "198.51.100.7", ...visitor }: Client = {}): Promise<Visited> {
     const headers = { ...navigationHeaders(0), "cf-connecting-ip": address, "accept-encoding": "identity" };
-    const edge = this.#edges[isolate % this.#edges.length] as Edge;
-    const response = await this.platform.serve(edge, path.slice(1), { method, headers });
-    await response.text();
-    const cacheStatus = response.headers.get("cache-status") ?? "";
-    return { status: response.status, cacheStatus, took: this.time.now - sentAt };
+    return this.visit(path, { ...visitor, isolate: this.#edges[isolate % this.#edges.length], headers });
   }
 
   /** `count` requests that come `apart` milliseconds after each other, each at the next isolate. */
-  visits(count: number, apart: number, pathOf: (index: number) => string, visitor: Visitor = {}) {
-    const visit = (index: number) => this.visit(pathOf(index), { ...visitor, isolate: index, after: index * apart });
+  visits(count: number, apart: number, pathOf: (index: number) => string, client: Client = {}): Promise<Visited[]> {
+    const visit = (index: number) => this.open(pathOf(index), { ...client, isolate: index, after: index * apart });
     return Promise.all(Array.from({ length: count }, (_, index) => visit(index)));
   }
 
-  pass(duration: number): Promise<void> {
-    return this.time.run(this.time.now + duration);
-  }
-
-  /** Lets time pass until `work` has ended. */
-  until<Result>(work: Promise<Result>): Promise<Result> {
-    return passUntil(this.time, work);
+  /** All isolates are as near as Virginia's, but belong to several data centres. The control API's is in the first. */
+  protected override storeFor(_colo: string, isolate: string): DataCentreStore {
+    return this.#stores[Math.max(0, this.#edges.indexOf(isolate)) % this.#stores.length] as DataCentreStore;
   }
 
   #watched(Base: ObjectClass, connections: RegionOptions["connections"]): ObjectClass {

@@ -5,7 +5,7 @@ import { runInNewContext } from "node:vm";
 import { expect, test } from "vitest";
 import { scriptOf } from "../cost/isolate.node.ts";
 import { LargeRegion } from "./large-region.node.ts";
-import { applyRoute } from "./reconfigured-site.node.ts";
+import { oneRoute } from "./whole-site.node.ts";
 
 const start = await scriptOf();
 const POST = { method: "POST" };
@@ -38,7 +38,7 @@ async function afterApply(shards, route) {
   });
   const visitAll = async (path) => statuses(await region.until(region.visits(40, 1, () => path)));
   expect(await visitAll("/sale/tea")).toEqual([200]);
-  await applyRoute(region, { ...route, ...REDIRECT });
+  await region.submit(oneRoute({ ...route, ...REDIRECT }));
   await region.pass(7_500);
   region.calls.length = 0;
   expect([await visitAll("/tea"), await visitAll("/sale/tea")]).toEqual([[200], [302]]);
@@ -70,7 +70,7 @@ test("the manual's routes for frequent POSTs notify no shard, and keep the guard
   const [, written] = /### Frequent POSTs.*?```ts\n(.*?)```/s.exec(manual);
   const routes = JSON.parse(JSON.stringify(runInNewContext(`[${written}]`)));
   const region = await LargeRegion.start(start, { shards: 16, isolates: 1, routes });
-  const visit = (path, visitor) => region.until(region.visit(path, visitor));
+  const visit = (path, visitor) => region.until(region.open(path, visitor));
   for (let count = 0; count < 3; count++) await visit("/");
 
   expect((await visit("/?wc-ajax=cart", POST)).status).toBe(200);

@@ -6,7 +6,8 @@ import { describe, expect, test } from "vitest";
 import { type ObjectClass, type StartIsolate, scriptOf } from "../cost/isolate.node.ts";
 import { FREE } from "../cost/platform.node.ts";
 import { navigationHeaders, withCookie } from "../fixtures/browser-headers.ts";
-import { type SiteOptions, SlowSite, slowest, type Visited, type Visitor } from "./slow-site.node.ts";
+import { type SiteOptions, SlowSite, slowest } from "./slow-site.node.ts";
+import type { Visited, Visitor } from "./whole-site.node.ts";
 
 const script = await scriptOf();
 

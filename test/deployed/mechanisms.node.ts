@@ -10,7 +10,8 @@ import type { StartIsolate } from "../cost/isolate.node.ts";
 import { fetchHeaders, navigationHeaders, subresourceHeaders, withCookie } from "../fixtures/browser-headers.ts";
 import type { IsolateLimit } from "./isolate-limits.ts";
 import { overload, SLOWDOWN } from "./overloaded-origin.node.ts";
-import { type SiteOptions, SlowSite, type Visited, type Visitor } from "./slow-site.node.ts";
+import { type SiteOptions, SlowSite } from "./slow-site.node.ts";
+import type { Visited, Visitor } from "./whole-site.node.ts";
 
 interface Mechanism {
   readonly name: string;

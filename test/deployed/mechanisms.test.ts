@@ -6,7 +6,7 @@ import { describe, expect, test } from "vitest";
 import { mutableScript } from "../cost/isolate.node.ts";
 import { MUTATIONS, SPEED_MUTANTS } from "../sim/mutants.ts";
 import { MECHANISMS } from "./mechanisms.node.ts";
-import { IS_SECOND_RUN } from "./slow-site.node.ts";
+import { IS_SECOND_RUN } from "./world-of-run.ts";
 
 const scriptWith = await mutableScript();
 

@@ -4,7 +4,8 @@
 import type { MeterTotals } from "../../config/runtime/metrics/counters.ts";
 import type { StartIsolate } from "../cost/isolate.node.ts";
 import { Chance } from "../sim/chance.ts";
-import { SlowSite, type Visited } from "./slow-site.node.ts";
+import { SlowSite } from "./slow-site.node.ts";
+import type { Visited } from "./whole-site.node.ts";
 
 const WORK_MILLIS = 100;
 const TICK_MILLIS = 20;

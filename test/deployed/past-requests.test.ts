@@ -30,7 +30,7 @@ test("an error is explained after six days and a deployment, and is deleted afte
   const site = await WholeSite.start({ world: "new", respond: shop });
   const id = idOf(await site.get("/checkout", { from: "FRA" }));
   await site.pass(6 * DAY);
-  site.platform.deploy(site.platform.parts.config);
+  site.deploy();
   expect(await site.text(`/v1/requests/${id}`)).toContain("/checkout");
   expect(site.platform.pastRequestsIn("weur")).toContain(id);
   await site.pass(2 * DAY + 2 * MINUTE);

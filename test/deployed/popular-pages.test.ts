@@ -4,7 +4,8 @@ import { describe, expect, test } from "vitest";
 import { POPULAR_MILLIS } from "../../edge/sharing/hit-for-pass.ts";
 import { scriptOf } from "../cost/isolate.node.ts";
 import { fetchHeaders, subresourceHeaders } from "../fixtures/browser-headers.ts";
-import { SlowSite, slowest, type Visited } from "./slow-site.node.ts";
+import { SlowSite, slowest } from "./slow-site.node.ts";
+import type { Visited } from "./whole-site.node.ts";
 
 const TAKES = 1_000;
 const A_SECOND = 4;

@@ -1,17 +1,14 @@
 // What a cold large file costs its client in round trips, with the deployed script on virtual
 // time. The client is in Amsterdam, and the shield in Virginia. And what a new page's many files cost a client in Sydney.
 
-import { beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { roundTrip } from "../../config/runtime/geo/distance.ts";
 import { REGIONS } from "../../config/runtime/geo/regions.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import { SEGMENTS_AHEAD } from "../../edge/segments/assemble.ts";
-import { type StartIsolate, scriptOf } from "../cost/isolate.node.ts";
-import { FREE, ORIGIN_MILLIS, Platform } from "../cost/platform.node.ts";
-import { Usage } from "../cost/usage.ts";
+import { ORIGIN_MILLIS } from "../cost/platform.node.ts";
 import { navigationHeaders } from "../fixtures/browser-headers.ts";
-import { Chances } from "../sim/chance.ts";
-import { VirtualTime } from "../sim/scheduler.ts";
+import { WholeSite } from "./whole-site.node.ts";
 
 const CONFIG = {
   origins: { site: { url: "https://origin.test", shield: "enam" } },
@@ -26,15 +23,9 @@ interface Visit {
   readonly headers?: Record<string, string>;
 }
 
-let start: StartIsolate;
-beforeAll(async () => {
-  start = await scriptOf();
-});
-
 /** A running deployment, whose origin has a file of `size` bytes. */
 async function siteWith(size: number, stored: "nowhere" | "in the shield") {
-  const [time, usage, chances] = [new VirtualTime(), new Usage(), new Chances(1)];
-  const origin = ({ url, method, headers }: Request): Response => {
+  const respond = ({ url, method, headers }: Request): Response => {
     const total = url.endsWith("/file") ? size : 10;
     const [range, first = "0", last] = /^bytes=(\d+)-(\d*)$/.exec(headers.get("range") ?? "") ?? [];
     const length = Math.min(total, last ? Number(last) + 1 : total) - Number(first);
@@ -49,25 +40,21 @@ async function siteWith(size: number, stored: "nowhere" | "in the shield") {
       },
     });
   };
-  const platform = new Platform({ time, usage, start, chances, config: CONFIG, origin });
-  const edgeIn = (colo: string) => ({
-    colo,
-    script: start({ time, chance: chances.of(colo), fetch: platform.fetching(FREE), timers: FREE }),
-  });
-  const edges = { AMS: edgeIn("AMS"), IAD: edgeIn("IAD") };
+  const site = new WholeSite({ world: "one", config: CONFIG, respond, connections: "unlimited" });
+  const [{ time }, { usage }] = [site, site.platform.parts];
   /** What `use` makes of the response, how long that takes, and the requests to the shield until all is quiet. */
   const measure = async <Result>(
     { path = "file", from = "AMS", headers }: Visit,
     use: (got: Response) => Promise<Result>,
   ) => {
     const [startedAt, before] = [time.now, usage.requests.shield];
-    const done = platform
-      .serve(edges[from], path, { headers: { ...navigationHeaders(0), ...headers } })
+    const done = site
+      .send(`/${path}`, { from, isolate: from, headers: { ...navigationHeaders(0), ...headers } })
       .then(async (response) => {
         const result = await use(response);
         return { result, took: time.now - startedAt };
       });
-    await time.run(time.now + 1_500);
+    await site.pass(1_500);
     return { ...(await done), toShield: usage.requests.shield - before };
   };
   for (let index = 0; index < 6; index += 1) await measure({ path: `start/${index}` }, lengthOf);
@@ -97,9 +84,8 @@ test("a player, which may want only the beginning, is spared the window of segme
 
 /** Opens a page's `count` images at once, and counts who has contacted the origin. */
 async function galleryWith(count: number, cacheControl: string) {
-  const [time, usage, chances] = [new VirtualTime(), new Usage(), new Chances(1)];
   const requestCounts = { origin: 0, byEdges: 0 };
-  const origin = (): Response => {
+  const respond = (): Response => {
     requestCounts.origin += 1;
     return new Response("image", {
       headers: { "cache-control": cacheControl, "content-type": "image/png", etag: '"1"' },
@@ -107,11 +93,15 @@ async function galleryWith(count: number, cacheControl: string) {
   };
   const routes = [{ name: "all", origin: "site", sameForAll: true }];
   const config = { ...CONFIG, regions: { enam: {}, oc: {} }, routes };
-  const platform = new Platform({ time, usage, start, chances, config, origin });
-  const fetch: typeof globalThis.fetch = (url, init) => {
-    requestCounts.byEdges += 1;
-    return platform.fetching(FREE)(url, init);
-  };
+  const edgeFetch =
+    (send: typeof fetch): typeof fetch =>
+    (url, init) => {
+      requestCounts.byEdges += 1;
+      return send(url, init);
+    };
+  const site = new WholeSite({ world: "one", config, respond, edgeFetch, connections: "unlimited" });
+  const { time } = site;
+  let views = 0;
   const headers = {
     ...navigationHeaders(0),
     accept: "image/*",
@@ -119,15 +109,15 @@ async function galleryWith(count: number, cacheControl: string) {
     "sec-fetch-mode": "no-cors",
   };
   const view = async (colo: string, page = "gallery", files = count) => {
-    const edge = { colo, script: start({ time, chance: chances.of(colo), fetch, timers: FREE }) };
+    const isolate = ++views;
     const startedAt = time.now;
     Object.assign(requestCounts, { origin: 0, byEdges: 0 });
     const loading = Array.from({ length: files }, async (_, index) => {
-      const response = await platform.serve(edge, `${page}/${index}.png`, { headers });
+      const response = await site.send(`/${page}/${index}.png`, { from: colo, isolate, headers });
       expect(await response.text()).toBe("image");
       return { took: time.now - startedAt, status: response.headers.get("cache-status") };
     });
-    await time.run(time.now + 15_000);
+    await site.pass(15_000);
     const loaded = await Promise.all(loading);
     return { ...requestCounts, took: Math.max(...loaded.map(({ took }) => took)) };
   };

@@ -6,8 +6,8 @@ import { describe, expect, test } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
 import { scriptOf } from "../cost/isolate.node.ts";
 import { subresourceHeaders } from "../fixtures/browser-headers.ts";
-import { applyRoute } from "./reconfigured-site.node.ts";
-import { type SiteOptions, SlowSite, slowest, type Visited, type Visitor } from "./slow-site.node.ts";
+import { type SiteOptions, SlowSite, slowest } from "./slow-site.node.ts";
+import { oneRoute, type Visited, type Visitor } from "./whole-site.node.ts";
 
 const start = await scriptOf();
 
@@ -221,7 +221,7 @@ describe.each([
 test("a new isolate after config apply repeats a request whose own range got an error", async () => {
   const server = { size: SOUND, isLenient: true, isSloppy: true, failsAt: 3 };
   const files = await FileSite.start("IAD", { ...server, route: SAME_FOR_ALL });
-  await applyRoute(files.site, { ...SAME_FOR_ALL, ttl: { defaultSeconds: 300 } });
+  await files.site.submit(oneRoute({ ...SAME_FOR_ALL, ttl: { defaultSeconds: 300 } }));
   await files.site.pass(2_000);
   const others = [1, 2, 3].map(() => files.request("0-999", { after: 200 }));
   const visits = await files.site.until(Promise.all([files.request("7-99"), ...others]));

@@ -5,9 +5,8 @@ import { describe, expect, test } from "vitest";
 import { KiB } from "../../config/runtime/units.ts";
 import { mutableScript } from "../cost/isolate.node.ts";
 import { WARMING_MUTANTS } from "../sim/mutants.ts";
-import { applyRoute } from "./reconfigured-site.node.ts";
 import { DATA_CENTRES, SlowSite } from "./slow-site.node.ts";
-import { SITE_URL, WholeSite } from "./whole-site.node.ts";
+import { oneRoute, SITE_URL, WholeSite } from "./whole-site.node.ts";
 
 const scriptWith = await mutableScript();
 
@@ -222,7 +221,7 @@ test("a region queues 32 warming fetches, and drops further hints", async () => 
 
 test("a version that has been replaced ends its queue of warming fetches", async () => {
   const { site, resume } = await siteWithQueue();
-  await applyRoute(site, { ...site.platform.parts.config.routes[0], key: { query: "none" } });
+  await site.submit(oneRoute({ ...site.platform.parts.config.routes[0], key: { query: "none" } }));
   await site.pass(3_000);
   resume();
   await site.pass(20_000);

@@ -69,7 +69,7 @@ const PURGES = {
   async "a settle time"(site, way) {
     site.changedAt = site.time.now + 8_000;
     await site.purge({ ...tagged("target"), settleSeconds: 10 });
-    for (let visit = 0; visit < 3; visit++) await site.get("target", way.visit);
+    for (let visit = 0; visit < 3; visit++) await site.open("target", way.visit);
     await site.pass(10_000);
   },
 };
@@ -87,14 +87,12 @@ class Site extends ImageSite {
   }
 
   /** `isLeased`: the edge's lease is renewed first, so that it may serve its copy. */
-  async get(name, { headers, isolate = 0, isLeased, width = 640 } = {}) {
+  async open(name, { headers, isolate = 0, isLeased, width = 640 } = {}) {
     const { file, from = "IAD" } = this.#way;
     if (isLeased) await this.until(this.visit("/other", { from, isolate }));
     const sent = { ...file.headers, "accept-encoding": "identity", "cf-connecting-ip": "198.51.100.7", ...headers };
-    const path = `${name}/${file.name.replace("640", width)}`;
-    const response = await this.until(
-      this.platform.serve(this.edge(from, isolate), path, { host: `www.${name}.test`, headers: sent }),
-    );
+    const url = `https://www.${name}.test/${name}/${file.name.replace("640", width)}`;
+    const response = await this.until(this.send(url, { from, isolate, headers: sent }));
     const bytes = Buffer.from(await this.until(response.arrayBuffer()));
     const body = DECODERS[response.headers.get("content-encoding")]?.(bytes) ?? bytes;
     const versions = [...new Set(`${body}`.match(/<v\d>/g))];
@@ -124,19 +122,19 @@ describe.for(Object.entries(WAYS))("%s", ([, way]) => {
     await site.until(site.visit("/other"));
     await site.pass(5_000);
     for (const visit of way.before ?? [{}, {}, {}]) {
-      for (const name of ["target", "neighbour"]) await site.get(name, visit);
+      for (const name of ["target", "neighbour"]) await site.open(name, visit);
       await site.pass(300);
     }
     expect(site.source.statuses.includes(304)).toBe(way.has304 ?? false);
     if (way.restarts) {
       await site.pass(20_000);
-      site.platform.deploy(site.platform.parts.config);
+      site.deploy();
     }
 
     site.changedAt = site.time.now;
     await purge(site, way);
-    expect((await site.get("target", way.visit)).versions).toEqual(["<v2>"]);
-    const neighbour = await site.get("neighbour", way.visit);
+    expect((await site.open("target", way.visit)).versions).toEqual(["<v2>"]);
+    const neighbour = await site.open("neighbour", way.visit);
     expect(neighbour).toEqual({ versions: ["<v1>"], seen: expect.stringMatching(way.proof) });
   });
 });

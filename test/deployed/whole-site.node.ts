@@ -1,13 +1,14 @@
-// The whole deployed script on virtual time: edges, objects, and the control API with `explain`, `prefetch` and `tail`.
-// As on Cloudflare, an isolate serves both the site and the control host. A story chooses a *world*: one isolate in each
-// data centre, thirty that take turns, or a new one for each request.
+// The one harness that plays the deployed script on virtual time: edges, objects, and the control API with `explain`,
+// `prefetch` and `tail`. As on Cloudflare, an isolate serves both the site and the control host. A story chooses a
+// *world*: one isolate in each data centre, thirty that take turns, or a new one for each request.
+// The other sites of this folder add only an origin and steps. They build no platform, and send through `send`.
 
 import { hash } from "node:crypto";
 import type { DataCentreStore } from "../../edge/store/data-centre-store.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 import { emulatedStore } from "../cost/data-centre.ts";
-import { controlScript, type Surroundings, scriptOf } from "../cost/isolate.node.ts";
-import { FREE, Platform, passUntil, waited } from "../cost/platform.node.ts";
+import { controlScript, type Loaded, type StartIsolate, type Surroundings, scriptOf } from "../cost/isolate.node.ts";
+import { FREE, type Pace, Platform, passUntil, waited } from "../cost/platform.node.ts";
 import { Usage } from "../cost/usage.ts";
 import { type BrowserHeaders, navigationHeaders } from "../fixtures/browser-headers.ts";
 import { refuseUnknownOptions } from "../fixtures/known-options.ts";
@@ -15,7 +16,7 @@ import { Chances } from "../sim/chance.ts";
 import { VirtualTime } from "../sim/scheduler.ts";
 
 export const WORLDS = ["one", "thirty", "new"] as const;
-type World = (typeof WORLDS)[number];
+export type World = (typeof WORLDS)[number];
 
 export const SITE_URL = "https://www.site.test";
 
@@ -38,6 +39,9 @@ const [startScript, startApi] = await Promise.all([
 const TOKEN = "the-token-of-this-site";
 const API_TOKENS = JSON.stringify([{ name: "admin", sha256: hash("sha256", TOKEN), scopes: ["admin"] }]);
 
+/** The control API's calls are short, so time passes in smaller steps for them. */
+export const CONTROL_PACE: Pace = { step: 25 };
+
 const ignore = (): undefined => undefined;
 
 /** A page that may be cached for an hour, unless `headers` say otherwise. */
@@ -48,37 +52,66 @@ export const page = (text = "a page", headers: Record<string, string> = {}, stat
 export const hang = ({ signal }: Request): Promise<never> =>
   new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
 
-interface WholeSiteOptions {
+/** The settings of a site that has only this route. */
+export const oneRoute = (route?: object) => ({ routes: [{ name: "all", origin: "site", ...route }] });
+
+export interface WholeSiteOptions {
   readonly world: World;
   /** By default: one origin in Virginia, three regions with one shard each, and one route. */
   readonly config?: object;
   /** Responds like every server outside: origins, issuers and collectors. */
   readonly respond?: (request: Request, site: WholeSite) => Response | Promise<Response>;
+  /** Another script, such as a mutant. The control API can explain and prefetch only with the default one. */
+  readonly script?: StartIsolate;
+  /** Wraps the `fetch` of the edges. That of the objects stays as it is. */
+  readonly edgeFetch?: (send: typeof fetch) => typeof fetch;
   readonly storeOf?: (time: VirtualTime) => DataCentreStore;
+  /** By default, each object has as many as on Cloudflare. */
+  readonly connections?: "unlimited";
+  readonly seed?: number;
 }
 
-export interface Visitor {
+/** Where a request arrives. */
+export interface Entrance {
+  /** The data centre, by default IAD. */
   readonly from?: string;
-  /** A lasting isolate of that data centre, whatever the world is. */
-  readonly isolate?: string;
+  /**
+   * A number chooses among the world's isolates in that data centre, so the world `new` ignores it. A name is that of
+   * an isolate that lasts in every world, and seeds its randomness.
+   */
+  readonly isolate?: number | string;
+}
+
+export interface Sent extends Entrance {
   readonly method?: string;
   readonly body?: string | ReadableStream<Uint8Array>;
   readonly headers?: BrowserHeaders;
-  /** Fires when the visitor leaves. */
+  readonly country?: string;
+  /** Fires when the client leaves. */
   readonly signal?: AbortSignal;
+}
+
+/** A browser that opens a page. Its `headers` come in addition to the usual ones. */
+export interface Visitor extends Sent {
+  /** Milliseconds until it comes. */
+  readonly after?: number;
+  /** Milliseconds from then until it disconnects. */
+  readonly leavesAfter?: number;
 }
 
 export interface Visited {
   readonly status: number;
   readonly headers: Headers;
+  readonly cacheStatus: string;
   readonly text: string;
-  /** Milliseconds until the response's headers. */
+  /** Milliseconds until the end of the response's body. */
   readonly took: number;
 }
 
+/** An isolate of the edge. It keeps the bindings of the deployment under which it has started. */
 interface Isolate {
   readonly around: Surroundings;
-  readonly script: ReturnType<typeof startScript>;
+  readonly script: Loaded & Partial<ForControl>;
   readonly env: object;
   api?: ReturnType<typeof startApi>;
 }
@@ -91,10 +124,10 @@ export class WholeSite {
   /** The regions whose objects respond to no call. */
   readonly silent = new Set<string>();
   readonly #options: WholeSiteOptions;
-  readonly #config: object;
   readonly #isolates = new Map<string, Isolate>();
   readonly #stores = new Map<string, DataCentreStore>();
-  #requests = 0;
+  #turns = 0;
+  #visitors = 0;
 
   /** A deployment whose hubs have joined. */
   static async start(options: WholeSiteOptions): Promise<WholeSite> {
@@ -106,21 +139,20 @@ export class WholeSite {
   }
 
   constructor(options: WholeSiteOptions) {
-    const { config, respond = () => page() } = options;
+    const { config, respond = () => page(), script = startScript, connections, seed = 1 } = options;
     this.#options = options;
-    this.#config = {
-      origins: { site: { url: "https://origin.test", place: "enam" } },
-      regions: { enam: { shards: 1 }, weur: { shards: 1 }, apac: { shards: 1 } },
-      routes: [{ name: "all", origin: "site" }],
-      ...config,
-    };
     this.platform = new Platform({
       time: this.time,
       usage: new Usage(),
-      chances: new Chances(1),
-      start: startScript,
-      config: this.#config,
-      connections: ORIGIN_LIMITS.platformConnections,
+      chances: new Chances(seed),
+      start: script,
+      config: {
+        origins: { site: { url: "https://origin.test", place: "enam" } },
+        regions: { enam: { shards: 1 }, weur: { shards: 1 }, apac: { shards: 1 } },
+        ...oneRoute(),
+        ...config,
+      },
+      connections: connections === "unlimited" ? undefined : ORIGIN_LIMITS.platformConnections,
       origin: (request) => {
         this.fetched.push(request);
         return respond(request, this);
@@ -129,24 +161,37 @@ export class WholeSite {
     this.platform.isSilent = (name) => this.silent.has(name.split(":")[1] ?? "");
   }
 
-  /** A new visitor's request. It ends only while time passes. */
-  async visit(path: string, visitor: Visitor = {}): Promise<Visited> {
-    refuseUnknownOptions(visitor, ["from", "isolate", "method", "body", "headers", "signal"]);
-    const { from = "IAD", isolate, method = "GET", body, signal } = visitor;
-    const { script, env } = this.#isolateIn(from, isolate);
-    const headers = {
-      ...navigationHeaders(this.#requests),
-      "cf-connecting-ip": `198.51.100.${this.#requests % 250}`,
-      ...(typeof body === "string" && { "content-length": `${body.length}` }),
-      ...visitor.headers,
-    };
+  /** Gives further bindings to the isolates that start later. `place` is a data centre, or an object's region. */
+  bind(bindingsIn: (place: string) => object): void {
+    const envOf = this.platform.env.bind(this.platform);
+    this.platform.env = (place, ...rest) => ({ ...envOf(place, ...rest), ...bindingsIn(place) });
+  }
+
+  /** Sends a request with only these headers to a path of the site, or to a URL. It ends only while time passes. */
+  async send(path: string, sent: Sent = {}): Promise<Response> {
+    refuseUnknownOptions(sent, ["from", "isolate", "method", "body", "headers", "country", "signal"]);
+    const { from = "IAD", isolate, method = "GET", body, country, signal } = sent;
+    const { script, env } = this.edge(from, isolate);
+    const headers = { ...(typeof body === "string" && { "content-length": `${body.length}` }), ...sent.headers };
     const request = new Request(new URL(path, SITE_URL), { method, headers, body, duplex: "half" });
+    // Node's copy of a signal misses the abort once its request is garbage-collected.
     if (signal !== undefined) Object.defineProperty(request, "signal", { value: signal });
-    Object.defineProperty(request, "cf", { value: { colo: from } });
+    const cf = { colo: from, country, clientAcceptEncoding: sent.headers?.["accept-encoding"] };
+    return script.serve(Object.assign(request, { cf }), env, ignore, ignore);
+  }
+
+  /** A new visitor's request. It ends only while time passes. */
+  async visit(path: string, { after = 0, leavesAfter, ...sent }: Visitor = {}): Promise<Visited> {
+    await this.wait(after);
+    const visitor = ++this.#visitors;
     const sentAt = this.time.now;
-    const response = await script.serve(request, env, ignore, ignore);
-    const took = this.time.now - sentAt;
-    return { status: response.status, headers: response.headers, text: await response.text(), took };
+    const response = await this.send(path, {
+      ...sent,
+      headers: { ...navigationHeaders(visitor), "cf-connecting-ip": `198.51.100.${visitor % 250}`, ...sent.headers },
+      ...(leavesAfter !== undefined && { signal: this.#abortedAfter(leavesAfter) }),
+    });
+    const [{ status, headers }, text] = [response, await response.text()];
+    return { status, headers, cacheStatus: headers.get("cache-status") ?? "", text, took: this.time.now - sentAt };
   }
 
   /** A visit, while time passes. */
@@ -160,28 +205,24 @@ export class WholeSite {
     return this.until(Promise.all(visits));
   }
 
-  /** Calls the control API, with a POST if there is a body. The response's body arrives only while time passes. */
-  control(path: string, body?: object, from = "IAD"): Promise<Response> {
+  /** Calls the control API, with a POST if there is a body. It ends only while time passes. */
+  beginControl(path: string, body?: object, entrance?: Entrance): Promise<Response> {
     const request = new Request(`https://control.site.test${path}`, {
       method: body === undefined ? "GET" : "POST",
       headers: { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" },
       body: body && JSON.stringify(body),
     });
-    return this.sendToControl(request, from);
+    return this.#toControl(request, entrance);
+  }
+
+  /** The same, while time passes. The response's body arrives only while more time passes. */
+  control(path: string, body?: object, entrance?: Entrance): Promise<Response> {
+    return this.until(this.beginControl(path, body, entrance), CONTROL_PACE);
   }
 
   /** Like `control`, for a request with its own credentials, or none. */
-  sendToControl(request: Request, from = "IAD"): Promise<Response> {
-    const isolate = this.#isolateIn(from);
-    const { script, env } = isolate;
-    isolate.api ??= startApi(isolate.around);
-    const edge = {
-      explain: (query: object) => script.explain(env, query, ignore),
-      prefetchUrl: (query: object) => script.prefetchUrl(env, query, ignore),
-      purgedUrls: (url: string) => script.purgedUrls(env, url),
-      ownCode: [],
-    };
-    return this.until(isolate.api.controlFetch(request, env, { waitUntil: ignore }, edge));
+  sendToControl(request: Request, entrance?: Entrance): Promise<Response> {
+    return this.until(this.#toControl(request, entrance), CONTROL_PACE);
   }
 
   /** The text of the control API's response. Rejects if that is an error. */
@@ -192,11 +233,30 @@ export class WholeSite {
     return text;
   }
 
-  /** Like `config apply --canary none`, and the half minute after it. */
-  async apply(change: object): Promise<void> {
-    const { routes, origins, actions } = { ...this.#config, ...change } as Record<string, unknown>;
-    await this.text("/v1/config/versions", { routes, origins, actions, canary: "none" });
+  /**
+   * `config apply`, by default with `--canary none`. The origins and routes that `version` lacks are those of the first
+   * deployment. Returns the API's response as soon as a hub has accepted the version.
+   */
+  async submit(version: object, entrance?: Entrance) {
+    const { origins, routes } = this.platform.parts.config as Record<string, unknown>;
+    const response = await this.control(
+      "/v1/config/versions",
+      { origins, routes, canary: "none", ...version },
+      entrance,
+    );
+    if (!response.ok) throw new Error(`config apply got a ${response.status}: ${await response.text()}`);
+    return response.json();
+  }
+
+  /** `submit`, and the half minute after it. */
+  async apply(version: object): Promise<void> {
+    await this.submit(version);
     await this.pass(30_000);
+  }
+
+  /** Deploys the first configuration with this change. The objects restart, and keep their disks. Edges go on running. */
+  deploy(change: object = {}): void {
+    this.platform.deploy({ ...this.platform.parts.config, ...change });
   }
 
   /** Ends after this many milliseconds, while somebody else lets time pass. */
@@ -209,24 +269,55 @@ export class WholeSite {
   }
 
   /** Lets time pass until `work` has ended. */
-  until<Result>(work: Promise<Result>): Promise<Result> {
-    return passUntil(this.time, work);
+  until<Result>(work: Promise<Result>, pace?: Pace): Promise<Result> {
+    return passUntil(this.time, work, pace);
   }
 
   /** The isolate for a data centre's next request. */
-  #isolateIn(colo: string, lasting?: string): Isolate {
-    const { world, storeOf = emulatedStore } = this.#options;
-    const turn = ++this.#requests;
-    const name = `${colo} ${lasting ?? { one: 0, thirty: turn % 30, new: turn }[world]}`;
-    const known = this.#isolates.get(name);
-    if (known !== undefined) return known;
-    const { platform, time } = this;
-    const store = this.#stores.get(colo) ?? storeOf(time);
+  edge(colo: string, isolate?: Entrance["isolate"]): Isolate {
+    const turn = ++this.#turns;
+    const { world } = this.#options;
+    const isNamed = typeof isolate === "string";
+    if (world === "new" && !isNamed) return this.#startEdge(colo, `${colo} new ${turn}`);
+    const key = `${colo} ${isolate ?? (world === "thirty" ? turn % 30 : 0)}`;
+    const edge = this.#isolates.get(key) ?? this.#startEdge(colo, isNamed ? isolate : key);
+    this.#isolates.set(key, edge);
+    return edge;
+  }
+
+  /** The store of the isolate with this name. All isolates of a data centre share one. */
+  protected storeFor(colo: string, _isolate: string): DataCentreStore {
+    const store = this.#stores.get(colo) ?? (this.#options.storeOf ?? emulatedStore)(this.time);
     this.#stores.set(colo, store);
-    const around = { time, chance: platform.parts.chances.of(name), fetch: platform.fetching(FREE), timers: FREE };
-    const env = { ...platform.env(colo, FREE, "edge"), API_TOKENS, STORE: store };
-    const isolate = { around, script: startScript(around), env };
-    if (world !== "new" || lasting !== undefined) this.#isolates.set(name, isolate);
-    return isolate;
+    return store;
+  }
+
+  #startEdge(colo: string, name: string): Isolate {
+    const { platform, time } = this;
+    const send = platform.fetching(FREE);
+    const fetch = this.#options.edgeFetch?.(send) ?? send;
+    const around = { time, chance: platform.parts.chances.of(name), fetch, timers: FREE };
+    const env = { ...platform.env(colo, FREE, "edge"), API_TOKENS, STORE: this.storeFor(colo, name) };
+    return { around, script: platform.parts.start(around), env };
+  }
+
+  #toControl(request: Request, { from = "IAD", isolate }: Entrance = {}): Promise<Response> {
+    const edge = this.edge(from, isolate);
+    const { env } = edge;
+    const script = edge.script as ForControl;
+    edge.api ??= startApi(edge.around);
+    const ports = {
+      explain: (query: object) => script.explain(env, query, ignore),
+      prefetchUrl: (query: object) => script.prefetchUrl(env, query, ignore),
+      purgedUrls: (url: string) => script.purgedUrls(env, url),
+      ownCode: [],
+    };
+    return edge.api.controlFetch(Object.assign(request, { cf: { colo: from } }), env, { waitUntil: ignore }, ports);
+  }
+
+  #abortedAfter(duration: number): AbortSignal {
+    const client = new AbortController();
+    void this.wait(duration).then(() => client.abort());
+    return client.signal;
   }
 }

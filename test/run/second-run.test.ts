@@ -1,4 +1,4 @@
-// No story that uses `SlowSite` misses the second run, and both gates of CI play their share of it.
+// No story that uses `worldOfRun` misses the second run, and both gates of CI play their share of it.
 
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
@@ -8,13 +8,19 @@ import { secondGateOf, storiesIn } from "./second-run.ts";
 
 const tree = readTree(".ts");
 
-test("a new story takes part, also if it uses an heir of SlowSite from another folder", () => {
+test("a new story takes part, also if it uses such a site from another folder", () => {
   const added = [
-    { path: "test/deployed/heir.node.ts", text: 'import { SlowSite } from "./slow-site.node.ts";' },
+    { path: "test/deployed/heir.node.ts", text: 'import { worldOfRun } from "./world-of-run.ts";' },
     { path: "test/edge/story.test.ts", text: 'import { Heir } from "../deployed/heir.node.ts";' },
-    { path: "test/deployed/other.test.ts", text: 'import { Platform } from "../cost/platform.node.ts";' },
+    { path: "test/deployed/other.test.ts", text: 'import { WholeSite } from "./whole-site.node.ts";' },
   ];
   expect(storiesIn(added)).toEqual(["test/edge/story.test.ts"]);
+});
+
+test("the tests for leaks take part", () => {
+  expect(storiesIn(tree)).toEqual(
+    expect.arrayContaining(["test/deployed/ways.test.ts", "test/deployed/ways-out.test.ts"]),
+  );
 });
 
 test.each(GATES)("the gate %s plays its share of the stories", (gate) => {

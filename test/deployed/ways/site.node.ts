@@ -2,30 +2,18 @@
 // It records what each visitor got, so that `leaks` can compare that with whom the origin made it for.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
-import { withSiteActions } from "../../../config/schema/site-actions.ts";
-import { compiledText } from "../../../config/version/compiled.ts";
-import { neverCachedRoutes, settingsText, unchangedRoutes, withSettings } from "../../../config/version/settings.ts";
-import { emulatedStore } from "../../cost/data-centre.ts";
-import type { Loaded } from "../../cost/isolate.node.ts";
-import { FREE, Platform } from "../../cost/platform.node.ts";
-import { Usage } from "../../cost/usage.ts";
-import {
-  fullScript,
-  type OwnCode,
-  plainScript,
-  restartable,
-  scriptWith,
-  WorkerRequest,
-} from "../../cost/ways/script.node.ts";
+import { fullScript, type OwnCode, plainScript, restartable, scriptWith } from "../../cost/ways/script.node.ts";
 import { type BrowserHeaders, navigationHeaders } from "../../fixtures/browser-headers.ts";
-import { Chances } from "../../sim/chance.ts";
-import { VirtualTime } from "../../sim/scheduler.ts";
+import type { IsolateLimit } from "../isolate-limits.ts";
+import { oneRoute, SITE_URL, WholeSite } from "../whole-site.node.ts";
+import { worldOfRun } from "../world-of-run.ts";
 import { type Change, changesBody } from "./changes.ts";
 import { ChangingOrigin, type Made, type PageOptions, SERIAL_HEADER } from "./origin.ts";
 
 /** The TTLs of `init --cache-pages`. */
 export const PAGE_TTL = { pageSeconds: 300, pageStaleSeconds: 3_600 };
-const SITE = "https://www.site.test";
+/** A step that takes longer than 15 minutes has got no response. */
+const PACE = { limit: 900_000 };
 /** A visitor who comes later than this after a response's end cannot have waited for it. */
 const IN_TRANSIT_MILLIS = 900;
 
@@ -36,6 +24,8 @@ export interface SiteOptions {
   readonly route?: object;
   readonly page?: PageOptions;
   readonly ownCode?: OwnCode;
+  /** The way leads through an isolate's memory, so the second run keeps its isolates too. Names the manual's limit. */
+  readonly lastingIsolates?: IsolateLimit;
   /** What visitors are like, unless a step says otherwise. By default, browsers in Virginia that open the page. */
   readonly visitor?: Visitor;
 }
@@ -71,49 +61,41 @@ const transformer = (): object => ({
   }),
 });
 
-export class Site {
+export class Site extends WholeSite {
   readonly origin: ChangingOrigin;
   readonly visits: Visit[] = [];
-  readonly #time = new VirtualTime();
-  readonly #platform: Platform;
   readonly #change: Change;
   readonly #options: SiteOptions;
-  readonly #edges = new Map<string, Loaded>();
-  readonly #stores = new Map<string, object>();
   #visitors = 0;
   #deployment = 0;
 
   /** A deployment whose hubs have joined. */
-  static async start(change: Change, options: SiteOptions): Promise<Site> {
+  static override async start(change: Change, options: SiteOptions): Promise<Site> {
     const site = new Site(change, options);
-    await site.#until(site.#send({ path: "/start", from: "IAD", method: "GET", body: undefined }));
+    await site.until(site.#record({ path: "/start", from: "IAD", method: "GET", body: undefined }), PACE);
     await site.pass(5_000);
     site.visits.length = 0;
     return site;
   }
 
   private constructor(change: Change, options: SiteOptions) {
+    const { regions = ["enam"], shards = 1, ownCode } = options;
+    super({
+      world: worldOfRun(options.lastingIsolates),
+      script: restartable(ownCode ? scriptWith(ownCode) : plainScript, () => this.#deployment),
+      config: {
+        regions: Object.fromEntries(regions.map((region) => [region, { shards }])),
+        ...oneRoute({ ttl: PAGE_TTL, ...options.route }),
+      },
+      respond: (request) => this.origin.respond(request),
+    });
     this.#change = change;
     this.#options = options;
-    this.origin = new ChangingOrigin(this.#time, change, options.page);
-    this.#platform = new Platform({
-      time: this.#time,
-      usage: new Usage(),
-      chances: new Chances(1),
-      start: restartable(options.ownCode ? scriptWith(options.ownCode) : plainScript, () => this.#deployment),
-      connections: 6,
-      config: this.#configWith(options.route),
-      origin: (request) => this.origin.respond(request),
-    });
-    const envOf = this.#platform.env.bind(this.#platform);
-    this.#platform.env = (...args) => ({ ...envOf(...args), IMAGES: { input: transformer } });
+    this.origin = new ChangingOrigin(this.time, change, options.page);
+    this.bind(() => ({ IMAGES: { input: transformer } }));
   }
 
   // Steps
-
-  pass(millis: number): Promise<void> {
-    return this.#time.run(this.#time.now + millis);
-  }
 
   /** New visitors come one after the other. */
   async inTurn(count: number, visitor: Visitor = {}): Promise<void> {
@@ -124,10 +106,10 @@ export class Site {
   async together(visitors: readonly Visitor[], apart = 50): Promise<void> {
     const visits: Promise<void>[] = [];
     for (const visitor of visitors) {
-      visits.push(this.#send(visitor));
+      visits.push(this.#record(visitor));
       await this.pass(apart);
     }
-    await this.#until(Promise.all(visits));
+    await this.until(Promise.all(visits), PACE);
     await this.pass(1_000);
   }
 
@@ -144,13 +126,13 @@ export class Site {
 
   /** Purges everything, while the story goes on. */
   beginPurge(): Promise<void> {
-    return this.#platform.purge("enam", { kind: "everything" });
+    return this.platform.purge("enam", { kind: "everything" });
   }
 
   /** What the control API sends to an edge for `prefetch`. With `like`, it is a refill. */
   async prefetch(query: { readonly like?: { readonly type: string } } = {}): Promise<void> {
-    const edge = fullScript(this.#surroundings("prefetch"));
-    await edge.prefetchUrl(this.#envOf("IAD"), { url: `${SITE}/tea`, region: "enam", ...query }, () => undefined);
+    const { around, env } = this.edge("IAD", "prefetch");
+    await fullScript(around).prefetchUrl(env, { url: `${SITE_URL}/tea`, region: "enam", ...query }, () => undefined);
   }
 
   restart(): void {
@@ -160,17 +142,6 @@ export class Site {
   async growTo(shards: number): Promise<void> {
     await this.#command("/shards", { region: "enam", weights: Array(shards).fill(1), configured: [1] });
     await this.pass(10_000);
-  }
-
-  /** `config apply`, as the control API sends it to a hub. */
-  async apply(route: object): Promise<void> {
-    const before = withSiteActions(JSON.parse(compiledText(this.#platform.parts.config)).config);
-    const settings = settingsText(this.#configWith(route));
-    const after = withSettings(before, settings).config;
-    const { settled } = await this.#until(this.#platform.beginLook("hub:enam", "/rollout"));
-    const routes = { kept: unchangedRoutes(before, after), neverCached: neverCachedRoutes(before, after) };
-    await this.#command("/versions", { settings, ...routes, replaces: settled });
-    await this.pass(30_000);
   }
 
   /** The visits so far are not checked, because the site's owner allowed that sharing. */
@@ -194,7 +165,7 @@ export class Site {
     });
   }
 
-  async #send(given: Visitor): Promise<void> {
+  async #record(given: Visitor): Promise<void> {
     const usual = this.#options.visitor;
     const { path = "/tea", from = "IAD", isolate = 0, method = "GET", body } = { ...usual, ...given };
     const visitor = ++this.#visitors;
@@ -202,16 +173,12 @@ export class Site {
     const headers: BrowserHeaders = {
       ...navigationHeaders(),
       "cf-connecting-ip": address,
-      ...(body !== undefined && { "content-length": `${body.length}` }),
       ...this.#change.visitorSends?.(visitor),
       ...usual?.headers,
       ...given.headers,
     };
-    const cf = { colo: from, country: "US", clientAcceptEncoding: headers["accept-encoding"] };
-    const request = new WorkerRequest(SITE + path, { method, headers, body, cf });
-    const visit = { address, from, method, arrivedAt: this.#time.now, isAfterChange: this.origin.hasChanged };
-    const ignore = (): undefined => undefined;
-    const response = await this.#edge(`${from} ${isolate}`).serve(request, this.#envOf(from), ignore, ignore);
+    const visit = { address, from, method, arrivedAt: this.time.now, isAfterChange: this.origin.hasChanged };
+    const response = await this.send(path, { from, isolate, method, headers, body, country: "US" });
     await response.arrayBuffer();
     this.visits.push({
       ...visit,
@@ -222,45 +189,7 @@ export class Site {
     });
   }
 
-  #configWith(route: object | undefined): object {
-    const { regions = ["enam"], shards = 1 } = this.#options;
-    return {
-      origins: { site: { url: "https://origin.test", place: "enam" } },
-      regions: Object.fromEntries(regions.map((region) => [region, { shards }])),
-      routes: [{ name: "all", origin: "site", ttl: PAGE_TTL, ...route }],
-    };
-  }
-
-  #surroundings(name: string) {
-    const { time, chances } = this.#platform.parts;
-    return { time, chance: chances.of(name), fetch: this.#platform.fetching(FREE), timers: FREE };
-  }
-
-  #edge(name: string): Loaded {
-    if (!this.#edges.has(name)) this.#edges.set(name, this.#platform.parts.start(this.#surroundings(name)));
-    return this.#edges.get(name) as Loaded;
-  }
-
-  #envOf(dataCentre: string): object {
-    if (!this.#stores.has(dataCentre)) this.#stores.set(dataCentre, emulatedStore(this.#time));
-    return { ...this.#platform.env(dataCentre, FREE, "edge"), STORE: this.#stores.get(dataCentre) };
-  }
-
   #command(path: string, command: object): Promise<void> {
-    return this.#until(this.#platform.command("enam", path, { v: 1, by: "test", ...command }));
-  }
-
-  /** Lets time pass until `work` has ended. */
-  async #until<Result>(work: Promise<Result>): Promise<Result> {
-    let hasEnded = false;
-    void Promise.allSettled([work]).then(() => {
-      hasEnded = true;
-    });
-    const deadline = this.#time.now + 900_000;
-    while (!hasEnded) {
-      if (this.#time.now > deadline) throw new Error("no response in 15 minutes");
-      await this.pass(50);
-    }
-    return work;
+    return this.until(this.platform.command("enam", path, { v: 1, by: "test", ...command }), PACE);
   }
 }

@@ -9,6 +9,7 @@ import { MiB } from "../../../config/runtime/units.ts";
 import { READ_MARK } from "../../../edge/http/page-marks.ts";
 import type { OwnCode } from "../../cost/ways/script.node.ts";
 import { subresourceHeaders } from "../../fixtures/browser-headers.ts";
+import { oneRoute } from "../whole-site.node.ts";
 import { type Change, type ChangeName, EDIT } from "./changes.ts";
 import { type Made, SERIAL_HEADER } from "./origin.ts";
 import { PAGE_TTL, type Site, type SiteOptions, type Visit, type Visitor } from "./site.node.ts";
@@ -170,14 +171,18 @@ export const WAYS: Readonly<Record<string, Readonly<Record<string, Way>>>> = {
       route: { ttl: {} },
       page: { etag: "weak", headers: { "cache-control": "public, max-age=0" } },
       only: [...IN_BODY, "a blank page"],
-      story: [change, inTurn(3), (site) => site.apply({ ttl: PAGE_TTL }), forgetVisits],
+      story: [change, inTurn(3), (site) => site.apply(oneRoute({ ttl: PAGE_TTL })), forgetVisits],
       proof: HIT,
     },
   },
 
   waiting: {
     "for a scout": { story: [change, together(crowd(6, 3))], proof: got(/collapsed/) },
-    "at the edge": { story: [...PURGED, together(crowd(5))], proof: got(/meridian-edge[^,]*collapsed/) },
+    "at the edge": {
+      lastingIsolates: "crowds",
+      story: [...PURGED, together(crowd(5))],
+      proof: got(/meridian-edge[^,]*collapsed/),
+    },
     "at the shard": { story: CROWD, proof: WAITED_AT_SHARD },
     "at the shard, with forward: all": { route: FORWARD_ALL, story: CROWD, proof: WAITED_AT_SHARD },
     "at the shard, with sameForAll": { ...SAME_FOR_ALL, story: CROWD, proof: WAITED_AT_SHARD },
@@ -267,7 +272,11 @@ export const WAYS: Readonly<Record<string, Readonly<Record<string, Way>>>> = {
       story: [inTurn(3, { from: "IAD" }), change, purge, inTurn(2, { from: "IAD" })],
       proof: got(/meridian-shield;hit/),
     },
-    "in an edge's memory": { story: [...PURGED, inTurn(2), together(crowd(4), 150)], proof: got(/^meridian-edge;hit/) },
+    "in an edge's memory": {
+      lastingIsolates: "short leases",
+      story: [...PURGED, inTurn(2), together(crowd(4), 150)],
+      proof: got(/^meridian-edge;hit/),
+    },
     "in the data centre's store": {
       story: [...PURGED, inTurn(3), inTurn(1, { isolate: 1 })],
       // A new isolate can have a copy only from there.
@@ -284,6 +293,7 @@ export const WAYS: Readonly<Record<string, Readonly<Record<string, Way>>>> = {
       proof: got(/earlier-owner/),
     },
     "at the replicas of a hot key": {
+      lastingIsolates: "hot keys and round trips",
       shards: 4,
       route: NO_COPIES,
       page: { takes: 20 },
