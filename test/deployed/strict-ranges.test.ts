@@ -218,15 +218,15 @@ describe.each([
   });
 });
 
-test("a new isolate after config apply repeats a request whose own range got an error", async () => {
+test("at new isolates after config apply, each own range is requested once, and its error reaches only its visitor", async () => {
   const server = { size: SOUND, isLenient: true, isSloppy: true, failsAt: 3 };
   const files = await FileSite.start("IAD", { ...server, route: SAME_FOR_ALL });
   await files.site.submit(oneRoute({ ...SAME_FOR_ALL, ttl: { defaultSeconds: 300 } }));
   await files.site.pass(2_000);
   const others = [1, 2, 3].map(() => files.request("0-999", { after: 200 }));
   const visits = await files.site.until(Promise.all([files.request("7-99"), ...others]));
-  expect(files.requests.length).toBeGreaterThan(server.failsAt);
-  expect(visits.map(({ status }) => status)).toEqual([206, 206, 206, 206]);
+  expect(files.requests).toEqual([`0-${MiB - 1}`, "7-99", "0-999", "0-999", "0-999"]);
+  expect(visits.map(({ status }) => status)).toEqual([206, 503, 206, 206]);
 });
 
 test("a region that revalidates with one visitor's range keeps the error of the shield's repetition from others", async () => {
