@@ -14,12 +14,12 @@ async function findings(site: WholeSite) {
 
 describe("while an origin hangs", () => {
   /** Twenty visitors come for one page, two seconds apart. Returns the waits that are reported after a minute. */
-  async function waitsOf(world: "one" | "new", mode: string, timeout: number, visitor: Visitor = {}) {
+  async function waitsOf(world: "one" | "new", mode: string, leavesAfter: number, visitor: Visitor = {}) {
     const respond = (request: Request) => (request.url.endsWith("/offer") ? hang(request) : page());
     const site = await WholeSite.start({ world, respond, config: { routes: [{ name: "all", origin: "site", mode }] } });
     for (let count = 0; count < 20; count += 1) {
       const leaving = new AbortController();
-      site.time.at(timeout, () => leaving.abort());
+      site.time.at(leavesAfter, () => leaving.abort());
       void site.visit("/offer", { ...visitor, signal: leaving.signal }).catch(() => undefined);
       await site.pass(2_000);
     }
