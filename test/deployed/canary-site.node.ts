@@ -3,7 +3,7 @@
 
 import { seriesKey } from "../../config/runtime/metrics/counters.ts";
 import { navigationHeaders } from "../fixtures/browser-headers.ts";
-import { CONTROL_PACE, WholeSite } from "./whole-site.node.ts";
+import { CONTROL_STEPPING, WholeSite } from "./whole-site.node.ts";
 
 export const MINUTE = 60_000;
 export const COLOS = { wnam: "SJC", enam: "IAD", weur: "FRA", apac: "SIN", oc: "SYD" } as const;
@@ -109,7 +109,7 @@ export class CanarySite extends WholeSite {
       const response = await meter.fetch("https://node/add", { method: "POST", body });
       if (!response.ok) throw new Error(`the meter of ${region} responded with ${await response.text()}`);
     });
-    await this.until(Promise.all(pushes), CONTROL_PACE);
+    await this.until(Promise.all(pushes), CONTROL_STEPPING);
   }
 
   /** Applies a version, and waits for the end of its canary. */

@@ -8,7 +8,7 @@ import type { DataCentreStore } from "../../edge/store/data-centre-store.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 import { emulatedStore } from "../cost/data-centre.ts";
 import { controlScript, type Loaded, type StartIsolate, type Surroundings, scriptOf } from "../cost/isolate.node.ts";
-import { FREE, type Pace, Platform, passUntil, waited } from "../cost/platform.node.ts";
+import { FREE, Platform, passUntil, type Stepping, waited } from "../cost/platform.node.ts";
 import { Usage } from "../cost/usage.ts";
 import { type BrowserHeaders, navigationHeaders } from "../fixtures/browser-headers.ts";
 import { refuseUnknownOptions } from "../fixtures/known-options.ts";
@@ -40,7 +40,7 @@ const TOKEN = "the-token-of-this-site";
 const API_TOKENS = JSON.stringify([{ name: "admin", sha256: hash("sha256", TOKEN), scopes: ["admin"] }]);
 
 /** The control API's calls are short, so time passes in smaller steps for them. */
-export const CONTROL_PACE: Pace = { step: 25 };
+export const CONTROL_STEPPING: Stepping = { step: 25 };
 
 const ignore = (): undefined => undefined;
 
@@ -72,7 +72,7 @@ export interface WholeSiteOptions {
 }
 
 /** Where a request arrives. */
-export interface Entrance {
+export interface Ingress {
   /** The data centre, by default IAD. */
   readonly from?: string;
   /**
@@ -82,7 +82,7 @@ export interface Entrance {
   readonly isolate?: number | string;
 }
 
-export interface Sent extends Entrance {
+export interface Sent extends Ingress {
   readonly method?: string;
   readonly body?: string | ReadableStream<Uint8Array>;
   readonly headers?: BrowserHeaders;
@@ -206,23 +206,23 @@ export class WholeSite {
   }
 
   /** Calls the control API, with a POST if there is a body. It ends only while time passes. */
-  beginControl(path: string, body?: object, entrance?: Entrance): Promise<Response> {
+  beginControl(path: string, body?: object, ingress?: Ingress): Promise<Response> {
     const request = new Request(`https://control.site.test${path}`, {
       method: body === undefined ? "GET" : "POST",
       headers: { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" },
       body: body && JSON.stringify(body),
     });
-    return this.#toControl(request, entrance);
+    return this.#toControl(request, ingress);
   }
 
   /** The same, while time passes. The response's body arrives only while more time passes. */
-  control(path: string, body?: object, entrance?: Entrance): Promise<Response> {
-    return this.until(this.beginControl(path, body, entrance), CONTROL_PACE);
+  control(path: string, body?: object, ingress?: Ingress): Promise<Response> {
+    return this.until(this.beginControl(path, body, ingress), CONTROL_STEPPING);
   }
 
   /** Like `control`, for a request with its own credentials, or none. */
-  sendToControl(request: Request, entrance?: Entrance): Promise<Response> {
-    return this.until(this.#toControl(request, entrance), CONTROL_PACE);
+  sendToControl(request: Request, ingress?: Ingress): Promise<Response> {
+    return this.until(this.#toControl(request, ingress), CONTROL_STEPPING);
   }
 
   /** The text of the control API's response. Rejects if that is an error. */
@@ -237,12 +237,12 @@ export class WholeSite {
    * `config apply`, by default with `--canary none`. The origins and routes that `version` lacks are those of the first
    * deployment. Returns the API's response as soon as a hub has accepted the version.
    */
-  async submit(version: object, entrance?: Entrance) {
+  async submit(version: object, ingress?: Ingress) {
     const { origins, routes } = this.platform.parts.config as Record<string, unknown>;
     const response = await this.control(
       "/v1/config/versions",
       { origins, routes, canary: "none", ...version },
-      entrance,
+      ingress,
     );
     if (!response.ok) throw new Error(`config apply got a ${response.status}: ${await response.text()}`);
     return response.json();
@@ -269,12 +269,12 @@ export class WholeSite {
   }
 
   /** Lets time pass until `work` has ended. */
-  until<Result>(work: Promise<Result>, pace?: Pace): Promise<Result> {
-    return passUntil(this.time, work, pace);
+  until<Result>(work: Promise<Result>, stepping?: Stepping): Promise<Result> {
+    return passUntil(this.time, work, stepping);
   }
 
   /** The isolate for a data centre's next request. */
-  edge(colo: string, isolate?: Entrance["isolate"]): Isolate {
+  edge(colo: string, isolate?: Ingress["isolate"]): Isolate {
     const turn = ++this.#turns;
     const { world } = this.#options;
     const isNamed = typeof isolate === "string";
@@ -301,7 +301,7 @@ export class WholeSite {
     return { around, script: platform.parts.start(around), env };
   }
 
-  #toControl(request: Request, { from = "IAD", isolate }: Entrance = {}): Promise<Response> {
+  #toControl(request: Request, { from = "IAD", isolate }: Ingress = {}): Promise<Response> {
     const edge = this.edge(from, isolate);
     const { env } = edge;
     const script = edge.script as ForControl;

@@ -13,7 +13,7 @@ import { ChangingOrigin, type Made, type PageOptions, SERIAL_HEADER } from "./or
 /** The TTLs of `init --cache-pages`. */
 export const PAGE_TTL = { pageSeconds: 300, pageStaleSeconds: 3_600 };
 /** A step that takes longer than 15 minutes has got no response. */
-const PACE = { limit: 900_000 };
+const STEPPING = { limit: 900_000 };
 /** A visitor who comes later than this after a response's end cannot have waited for it. */
 const IN_TRANSIT_MILLIS = 900;
 
@@ -72,7 +72,7 @@ export class Site extends WholeSite {
   /** A deployment whose hubs have joined. */
   static override async start(change: Change, options: SiteOptions): Promise<Site> {
     const site = new Site(change, options);
-    await site.until(site.#record({ path: "/start", from: "IAD", method: "GET", body: undefined }), PACE);
+    await site.until(site.#record({ path: "/start", from: "IAD", method: "GET", body: undefined }), STEPPING);
     await site.pass(5_000);
     site.visits.length = 0;
     return site;
@@ -109,7 +109,7 @@ export class Site extends WholeSite {
       visits.push(this.#record(visitor));
       await this.pass(apart);
     }
-    await this.until(Promise.all(visits), PACE);
+    await this.until(Promise.all(visits), STEPPING);
     await this.pass(1_000);
   }
 
@@ -190,6 +190,6 @@ export class Site extends WholeSite {
   }
 
   #command(path: string, command: object): Promise<void> {
-    return this.until(this.platform.command("enam", path, { v: 1, by: "test", ...command }), PACE);
+    return this.until(this.platform.command("enam", path, { v: 1, by: "test", ...command }), STEPPING);
   }
 }
