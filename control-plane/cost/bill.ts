@@ -13,7 +13,7 @@ export const MONTH_SECONDS = (365.25 / 12) * 86_400;
 
 /**
  * Processor time of the edge for one request, in milliseconds. It is an estimate from the local run
- * (docs/internals/measurements.md#pages-by-the-clock). The platform's processors may differ.
+ * (docs/internals/measurements.md#the-race). The platform's processors may differ.
  */
 const EDGE_MILLIS = 2;
 
