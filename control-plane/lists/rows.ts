@@ -15,7 +15,7 @@ export const filledWidth = (row: Row | undefined): number => (row?.cells.at(-1)?
 /** A spreadsheet saves a comment as a first cell, perhaps in quotes and with empty cells after it. */
 const textOf = ({ cells: [first, next], written }: Row): string => (first?.at === 0 && !next ? first.text : written);
 export const isComment = (row: Row): boolean => /^#(?:#* |$)/.test(textOf(row));
-export const isCommentedOut = (row: Row): boolean => textOf(row)[0] === "#" && isItem(textOf(row).slice(1));
+const isCommentedOut = (row: Row): boolean => textOf(row)[0] === "#" && isItem(textOf(row).slice(1));
 export const isLive = (row: Row): boolean => !isComment(row) && !isCommentedOut(row);
 export const hasItem = (row: Row): boolean => row.cells.some((cell) => cell.isItem) && isLive(row);
 

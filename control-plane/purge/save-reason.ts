@@ -4,7 +4,7 @@
 
 import { MASK, maskedUrl } from "../../config/runtime/metrics/masked-url.ts";
 
-export const SAVE_REASON_CHARACTERS = 200;
+const SAVE_REASON_CHARACTERS = 200;
 
 /** Names a save by its method and its normalized URL. */
 export function saveReason(method: string, url: string): string {
