@@ -65,7 +65,9 @@ function callsIn(shell: "zsh" | "bash", commands: readonly string[]): string[] {
     commands.flatMap((command) => command.match(/(?<=^|\| |&& |\$\(|=\S+ )[a-z][\w-]*(?= |$)/g) ?? []),
   );
   const functions = [...programs].filter((name) => !/^(?:export|unset|printf)$/.test(name));
-  const lines = [`record${record}`, ...functions.map((name) => `${name}() { record ${name} "$@"; }`), ...commands];
+  const recorders = functions.map((name) => `${name}() { record ${name} "$@"; }`);
+  // `cd` only records here, so it sets no `OLDPWD`.
+  const lines = ["OLDPWD=/before", `record${record}`, ...recorders, ...commands];
   // Without a session of its own, an interactive shell would read the terminal.
   const options = { cwd: folder, env: { PATH: join(folder, "empty"), HOME: folder }, detached: true };
   const flags = shell === "zsh" ? ["-f", "-i"] : ["--norc", "--noediting", "-i"];
