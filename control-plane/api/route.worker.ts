@@ -74,7 +74,7 @@ export function mount<R extends ApiRoute>(
 /** The values of a request's query; those of a repeated parameter as a list, which no schema accepts. */
 const queryOf = ({ req }: Context): Readonly<Record<string, unknown>> =>
   Object.fromEntries(
-    Object.entries(req.queries()).map(([name, values]) => [name, values.length > 1 ? values : values[0]]),
+    Object.entries(req.queries()).map(([name, values = []]) => [name, values.length > 1 ? values : values[0]]),
   );
 
 /** Middleware that admits tokens with one of the scopes `access`. */

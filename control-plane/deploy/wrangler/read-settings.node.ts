@@ -50,10 +50,11 @@ export function readSettings(environment: string | undefined, config: string = w
   const misread = whyWranglerMisreads(config);
   if (misread !== undefined) throw new Error(misread);
   // An empty name is the main environment, whatever CLOUDFLARE_ENV says.
-  const read = (env: string | undefined) => ({
-    ...readConfig({ config, env: env ?? "" }, { hideWarnings: true, logger: console }),
-    environment: env,
-  });
+  const read = (env: string | undefined) => {
+    const { workers_dev, ...rest } = readConfig({ config, env: env ?? "" }, { hideWarnings: true, logger: console });
+    // As a table, the setting also has a switch for mail. Only its `url` leads visitors to the Worker.
+    return { ...rest, workers_dev: typeof workers_dev === "object" ? workers_dev.url : workers_dev, environment: env };
+  };
   const own = withPlaceOfError(config, () => read(environment));
   const names = [undefined, ...(own.definedEnvironments ?? [])];
   const others = names
