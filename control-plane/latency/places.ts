@@ -74,7 +74,7 @@ export function parsePlaces(text: string, countryForms?: string): PlaceList {
 /** Splits a list of places. A name of several words stays one part, and the longest matching name wins. */
 function* partsOf(text: string): Iterable<string> {
   const words = [...text.matchAll(PART)];
-  for (let at = 0; at < words.length; ) {
+  for (let at = 0; at < words.length;) {
     const start = words[at]?.index;
     const spans = words.slice(at, at + NAME_WORDS).map((last) => text.slice(start, last.index + last[0].length));
     const more = spans.findLastIndex((span, index) => index === 0 || (countryNamed(span) ?? countryOfCity(span)));

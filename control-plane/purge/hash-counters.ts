@@ -63,7 +63,7 @@ export class HashCounters {
     if (this.size === 0) return other;
     const pairs = new Uint32Array(2 * (this.size + other.size));
     let end = 0;
-    for (let here = 0, there = 0; here < this.size || there < other.size; ) {
+    for (let here = 0, there = 0; here < this.size || there < other.size;) {
       const hash = Math.min(this.#hashAt(here), other.#hashAt(there));
       const ours = this.#hashAt(here) === hash ? this.#counterAt(here++) : 0;
       const theirs = other.#hashAt(there) === hash ? other.#counterAt(there++) : 0;

@@ -226,7 +226,7 @@ const noLongerNeeded = (): void => undefined;
  */
 async function buffered({ source, isStored }: OpenedSegment, size: number): Promise<OpenedSegment> {
   const chunks: Uint8Array[] = [];
-  for (let length = 0; length <= size; ) {
+  for (let length = 0; length <= size;) {
     const chunk = await source.read(isStored ? EDGE_LIMITS.segmentReadBytes : undefined);
     if (chunk === undefined) return { source: { read: async () => chunks.shift(), cancel: noLongerNeeded }, isStored };
     chunks.push(chunk);

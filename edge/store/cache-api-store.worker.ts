@@ -235,7 +235,7 @@ const noLongerNeeded = (): void => undefined;
 /** Reads the first `size` bytes of a body, or the whole body if it is shorter. */
 async function readUpTo(reader: ReadableStreamBYOBReader, size: number): Promise<Uint8Array> {
   let buffer: ArrayBufferLike = new ArrayBuffer(size);
-  for (let length = 0; length < size; ) {
+  for (let length = 0; length < size;) {
     const rest: Uint8Array = new Uint8Array(buffer, length);
     const { value, done } = await reader.read(rest);
     if (value === undefined) return new Uint8Array();

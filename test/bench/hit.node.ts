@@ -260,7 +260,7 @@ const bytesOf = new Map<string, number>();
  */
 async function becomesReady(kind: Kind, target: Target): Promise<void> {
   const giveUpAt = performance.now() + 30_000;
-  for (let ready = 0; ready < (kind.urls ?? 1); ) {
+  for (let ready = 0; ready < (kind.urls ?? 1);) {
     const { headers, statusCode, body } = await sendNext(kind, target);
     bytesOf.set(kind.name, (await body.arrayBuffer()).byteLength);
     // A shard reports this in its metadata, from which the edge creates the header.

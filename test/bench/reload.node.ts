@@ -54,7 +54,7 @@ async function get(path: string): Promise<string | undefined> {
 
 async function measure(what: keyof typeof edits, path: string): Promise<number> {
   let before: string | undefined;
-  for (const end = performance.now() + 1500; performance.now() < end; ) before = (await get(path)) ?? before;
+  for (const end = performance.now() + 1500; performance.now() < end;) before = (await get(path)) ?? before;
   edits[what]++;
   const savedAt = performance.now();
   if (what !== "code") writeFileSync(run.configFile, configText(configuration(), run.configFile));

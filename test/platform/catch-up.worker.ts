@@ -18,7 +18,7 @@ async function work(env: Environment): Promise<Response> {
   requests.begun += 1;
   while (!isProbed) await scheduler.wait(0);
   for (let calls = 0; calls < CALLS; calls += 1) {
-    for (const end = performance.now() + 10; performance.now() < end; );
+    for (const end = performance.now() + 10; performance.now() < end;);
     await call();
   }
   requests.ended += 1;

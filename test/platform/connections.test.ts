@@ -27,7 +27,7 @@ test.each([
 
   await platform.calls();
   // A shard requests one lease at a time, so the third request shows that two were granted.
-  for (let renewals = 0; renewals < 3; ) {
+  for (let renewals = 0; renewals < 3;) {
     expect((await platform.fetch("/stored")).headers["cache-status"]).toMatch(/^meridian-shard;hit;ttl=\d+$/);
     renewals += (await platform.calls()).all.filter(({ path }) => path === "/sync").length;
   }

@@ -22,7 +22,7 @@ const partitioned = (chance: Chance, names: readonly RegionId[], until: number):
 /** Regions form other groups every few seconds. Meanwhile there are purges, and requests everywhere. */
 function unrest(chance: Chance, names: readonly RegionId[], until: number): Step[] {
   const steps: Step[] = [];
-  for (let at = 5_000; at < until; ) {
+  for (let at = 5_000; at < until;) {
     const ends = Math.min(until, at + chance.pick([500, 3_000, 10_000, 30_000]));
     const groups = names.map(() => chance.between(0, 1));
     for (const [index, one] of names.entries()) {

@@ -32,10 +32,10 @@ export async function shrink(
   }
   await tryPlan({ ...best, regions: best.regions.map((region) => ({ ...region, clocks: RIGHT_CLOCKS })) });
   // Each removed step may make another one removable.
-  for (let before = Number.POSITIVE_INFINITY; best.steps.length < before; ) {
+  for (let before = Number.POSITIVE_INFINITY; best.steps.length < before;) {
     before = best.steps.length;
     for (let size = Math.ceil(before / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-      for (let start = 0; start < best.steps.length; ) {
+      for (let start = 0; start < best.steps.length;) {
         const steps = [...best.steps.slice(0, start), ...best.steps.slice(start + size)];
         if (!(await tryPlan({ ...best, steps }))) start += size;
       }

@@ -25,7 +25,7 @@ function* layoutOfFrame(): Layout {
   if (magic !== FRAME_MAGIC) throw new Error("body has bytes that are no zstd frame");
   const descriptor = yield 1;
   yield headerBytesAfter(descriptor);
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const block = yield 3;
     isLast = (block & 1) === 1;
     yield ((block >> 1) & 3) === RUN_LENGTH_BLOCK ? 1 : block >> 3;
@@ -56,7 +56,7 @@ export class ZstdFrames {
 
   /** The body's next chunk, cut after each frame. Throws if something else stands where a frame must begin. */
   *cut(chunk: Uint8Array): Generator<Uint8Array, undefined> {
-    for (let rest = chunk; rest.length > 0; ) {
+    for (let rest = chunk; rest.length > 0;) {
       const end = this.#endOfFrameIn(rest);
       this.#isWhole = end !== undefined;
       yield rest.subarray(0, end);
@@ -65,7 +65,7 @@ export class ZstdFrames {
   }
 
   #endOfFrameIn(bytes: Uint8Array): number | undefined {
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const field = this.#field;
       const taken = Math.min(field.length - field.read, bytes.length - at);
       for (let index = 0; index < Math.min(taken, NUMBER_BYTES - field.read); index += 1)

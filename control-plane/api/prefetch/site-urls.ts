@@ -59,7 +59,7 @@ export interface Followed {
 /** Requests a URL, and the targets of its redirects within the site. A chain without an end is a failure. */
 export async function prefetchFollowing(query: PrefetchQuery, ports: PrefetchPorts): Promise<Followed> {
   const requested = new Set<string>();
-  for (let { url } = query; ; ) {
+  for (let { url } = query; ;) {
     requested.add(url);
     const prefetched = await ports.prefetchUrl({ ...query, url });
     if (prefetched.kind !== "answered" || prefetched.redirect === undefined) return { url, prefetched };

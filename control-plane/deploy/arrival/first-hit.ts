@@ -38,7 +38,7 @@ const isHit = (response: SeenResponse | NoResponse): boolean =>
 
 /** Requests a URL until it is a hit, its status is not 200, or the tries run out. Returns the last response. */
 async function repeat(url: URL, destination: Destination, ports: HitPorts): Promise<SeenResponse | NoResponse> {
-  for (let [tries, waits] = [0, 0]; ; ) {
+  for (let [tries, waits] = [0, 0]; ;) {
     const response = await ports.visit(url, { accept: BROWSER_ACCEPT[destination][0] });
     // Retries, because a new isolate needs more processor time than a used one.
     if ("status" in response && limitOfResponse(response) === "processor-time" && ++tries < TRIES) continue;

@@ -37,7 +37,7 @@ export async function firstPage(start: string, query: string, fetchHost: FetchHo
   const { href } = new URL(start);
   const requested = new Set<string>();
   let [isMeridians, hasCookie] = [true, false];
-  for (let url = href + query; ; ) {
+  for (let url = href + query; ;) {
     requested.add(url);
     const response = await fetchHost(url, {});
     if ("error" in response) return { url, response, isLoop: false, isMeridians: false };

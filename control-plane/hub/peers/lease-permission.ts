@@ -152,7 +152,7 @@ export class LeasePermission {
     const isHeard = (region: RegionId): boolean => this.#isHeard(region, between(requestedAt, this.#exchange.now()));
     const remaining = [...regions];
     this.#logged.want();
-    for (let lacking = this.#needed; lacking > 0 && remaining.length > 0; ) {
+    for (let lacking = this.#needed; lacking > 0 && remaining.length > 0;) {
       await Promise.all(remaining.splice(0, lacking).map((region) => this.#exchange.exchangeWith(region)));
       lacking = this.#needed - regions.filter(isHeard).length;
     }

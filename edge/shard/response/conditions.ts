@@ -32,7 +32,7 @@ export function underConditions(
 async function drain(body: Body): Promise<void> {
   if (body.kind !== "stream") return;
   const source = body.open();
-  for (let left: number = EDGE_LIMITS.entryBytes; left >= 0; ) {
+  for (let left: number = EDGE_LIMITS.entryBytes; left >= 0;) {
     // A broken body has no digest, which its comparison notices.
     const chunk = await source.read().catch(() => undefined);
     if (chunk === undefined) return;

@@ -313,7 +313,7 @@ export class StreamingBody {
       const index = this.#position;
       const buffer = this.#bufferOf(index);
       const { first, last } = rangeOf(this.#set, index);
-      for (let left = last - first + 1; left > 0; ) {
+      for (let left = last - first + 1; left > 0;) {
         const chunk = await taken.upTo(left);
         left -= chunk.byteLength;
         // A requested segment is stored by its owner, so it need not be retained here.
@@ -356,7 +356,7 @@ function takeFrom(source: ByteSource) {
   return {
     upTo,
     async skip(count: number): Promise<void> {
-      for (let left = count; left > 0; ) left -= (await upTo(left)).byteLength;
+      for (let left = count; left > 0;) left -= (await upTo(left)).byteLength;
     },
   };
 }

@@ -24,7 +24,7 @@ const HOOKS = {
   async cancels(request, next) {
     const reader = request.body.getReader();
     // The client sends no more than this, so the last read is still pending when it is cancelled.
-    for (let left = Number(request.headers.get("x-sent")); left > 0; ) left -= (await reader.read()).value.length;
+    for (let left = Number(request.headers.get("x-sent")); left > 0;) left -= (await reader.read()).value.length;
     // Depending on the kind of stream, that read then ends or rejects.
     const pending = Promise.allSettled([reader.read()]);
     await scheduler.wait(0);
