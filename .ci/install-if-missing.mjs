@@ -1,10 +1,10 @@
-// Runs before `npm start` and `npm test` with whatever Node the machine has: installs the locked dependencies when what
-// is installed differs from the lockfile, and a newer Node if the machine's is too old.
+// Runs before `npm start` and `npm test`: installs the locked dependencies when what is installed differs from the
+// lockfile.
 // With `--check` it installs nothing: it prints the difference, if there is one, and exits with 1.
 
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { addNodeToClone } from "../control-plane/package/own-node.mjs";
+import "../control-plane/package/require-node.mjs";
 
 /** What is wrong with what is installed; undefined if nothing is. */
 function difference() {
@@ -28,15 +28,13 @@ if (process.argv.includes("--check")) {
 }
 if (reason !== undefined) {
   console.log(`Installing the locked dependencies (${reason}; this takes a minute or two) ...`);
-  // The scripts get a Node that is new enough, so npm's engine warnings would mislead.
   // `npm pack --dry-run` passes its option on. On Windows, npm needs a shell.
   const result = spawnSync("npm ci --no-audit --no-fund --no-dry-run --loglevel=error", {
     shell: true,
     stdio: "inherit",
   });
   if (result.status !== 0) {
-    console.error("npm ci failed: see above. Meridian needs npm 10 or newer and access to a package registry.");
+    console.error("npm ci failed: see above. Meridian needs access to a package registry.");
     process.exit(1);
   }
 }
-addNodeToClone();

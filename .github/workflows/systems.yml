@@ -28,6 +28,6 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       # As in a user's clone, this installs what is missing.
       - run: npm test

@@ -1,11 +1,11 @@
 #!/usr/bin/env node
-// Entry point of `npx meridian` under any Node: it runs the command line's sources in a clone, and the compiled ones in
-// the installed package. Plain JavaScript on purpose.
+// Entry point of `npx meridian`: it runs the command line's sources in a clone, and the compiled ones in the installed
+// package. Plain JavaScript, because Node runs no TypeScript under node_modules.
 
 import { existsSync } from "node:fs";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
-import { runModule } from "../package/own-node.mjs";
+import "../package/require-node.mjs";
 
 const root = new URL("../../", import.meta.url);
 const source = new URL("./main.node.ts", import.meta.url);
@@ -27,4 +27,4 @@ if (!existsSync(main)) {
   );
   process.exit(1);
 }
-await runModule(main);
+await import(main);

@@ -63,15 +63,10 @@ function addressIn(variable: string, env: NodeJS.ProcessEnv): string {
   throw new InvalidProxyError(`${variable} must be a proxy's URL, such as http://proxy.example.com:3128`);
 }
 
-/**
- * Sends this process's `fetch` through the proxy for `api`, and returns that proxy's host, which has no password.
- * Before 24.14, Node cannot do that, and connects directly.
- */
+/** Sends this process's `fetch` through the proxy for `api`, and returns that proxy's host, which has no password. */
 export function proxyGlobalFetch(api: string): string | undefined {
-  // An `import` of `node:http` would load Node's copy of undici in every command. Old Nodes lack `getBuiltinModule`.
-  const http: object = process.getBuiltinModule?.("node:http") ?? {};
-  const { setGlobalProxyFromEnv } = http as { setGlobalProxyFromEnv?: (env: NodeJS.ProcessEnv) => unknown };
-  if (setGlobalProxyFromEnv === undefined) return undefined;
+  // An `import` of `node:http` would load Node's copy of undici in every command.
+  const { setGlobalProxyFromEnv } = process.getBuiltinModule("node:http");
   const proxy = proxyFor(api);
   // `http_proxy` is set too. Otherwise Node would read the process's own HTTP_PROXY, and throw if that is no URL.
   if (proxy !== undefined) setGlobalProxyFromEnv({ http_proxy: proxy.href, https_proxy: proxy.href });

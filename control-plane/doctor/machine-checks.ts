@@ -36,21 +36,16 @@ export interface MachineInfo {
   readonly clone?: CloneInfo;
 }
 
-const MIN_NODE = 24;
 const MIN_NPM = 10;
 
 export const checkMachine = (info: MachineInfo): CheckResult[] => [
-  checkNode(info),
+  // No command starts on a Node that is too old (require-node.mjs).
+  ok("node", info.node),
   ...(info.clone ? [checkNpm(info.clone), checkPackages(info.clone)] : []),
   ...(info.takenPorts ? [checkPorts(info)] : []),
   checkMemory(info),
   ...(info.clone ? [checkBrowser(info.clone)] : []),
 ];
-
-const checkNode = ({ node }: MachineInfo): CheckResult =>
-  Number.parseInt(node, 10) >= MIN_NODE
-    ? ok("node", node)
-    : problem("node", `${node}; ${MIN_NODE} or newer is needed`, "Use npx meridian, which fetches one");
 
 function checkNpm({ npm }: CloneInfo): CheckResult {
   const advice = `Install npm ${MIN_NPM} or newer; npm start and npm test need it`;

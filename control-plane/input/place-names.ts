@@ -112,9 +112,8 @@ export function countryHint(text: string): string | undefined {
 }
 
 function zoneCities(code: string): Entry[] {
-  // Node 22 has `timeZones`, and later versions have `getTimeZones()`.
-  const locale: { getTimeZones?: () => string[] | undefined; timeZones?: string[]; region?: string | undefined } =
-    new Intl.Locale(`und-${code}`);
-  const zones = locale.getTimeZones?.() ?? locale.timeZones ?? [];
+  // Some browsers lack `getTimeZones`.
+  const locale: Intl.Locale & { getTimeZones?: () => string[] | undefined } = new Intl.Locale(`und-${code}`);
+  const zones = locale.getTimeZones?.() ?? [];
   return zones.map((zone) => [zone.slice(zone.lastIndexOf("/") + 1), code]);
 }

@@ -1,5 +1,5 @@
 // `meridian/test`: the local run inside a team's own tests (docs/reference/cache-tests.md). This file and what it imports run in the
-// test's process, on Node 20 or newer. The CDN itself runs in others (launcher-process.node.ts).
+// test's process. The CDN itself runs in others (launcher-process.node.ts).
 
 import { type Advice, adviceLines } from "../../config/runtime/explain/advice.ts";
 import { explainCause, generalRemedyOf } from "../../config/runtime/explain/causes.ts";
@@ -140,7 +140,7 @@ export async function startCdn<Env = AnyBindings>(options: CdnOptions = {}): Pro
   if (!isOptions(options as unknown))
     throw wrongArgument("startCdn", 'an object such as { origin: "http://127.0.0.1:3000" }', options);
   const stubs = new TestStubs(options.env);
-  const launcher = await LauncherProcess.start(stubs.call);
+  const launcher = new LauncherProcess(stubs.call);
   try {
     const run = await withSite(launcher, { ...options, env: stubs.variables as CdnOptions["env"] });
     return new RunningCdn<Env>(launcher, await launcher.call({ kind: "start", options: run, stubs: stubs.methods }));

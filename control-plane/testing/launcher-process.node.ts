@@ -1,10 +1,9 @@
 // The launcher of a CDN for tests (main.node.ts), as the test's process sees it. It is a child, because the test may
-// run on an older Node, with mocked timers or modules, and may be killed. It keeps the test's process alive only while
-// a call is pending, so a test that forgets to stop it still ends.
+// run with mocked timers or modules, and may be killed. It keeps the test's process alive only while a call is pending,
+// so a test that forgets to stop it still ends.
 
 import { type ChildProcess, fork } from "node:child_process";
-import { pathToFileURL } from "node:url";
-import { moduleFile, packageFile } from "../package/locations.node.ts";
+import { moduleFile } from "../package/locations.node.ts";
 import type { Call, Question, Reply, Results, StubCall, StubReply } from "./messages.ts";
 
 /** The options without which Yarn's Plug'n'Play finds no package, such as `--require "/my site/.pnp.cjs"`. */
@@ -20,11 +19,11 @@ export class LauncherProcess {
   #gone: string | undefined;
   #calls = 0;
 
-  private constructor(execPath: string, callStub: CallStub) {
+  constructor(callStub: CallStub) {
     // The test's Node options, such as a loader or a debugger's port, are not passed on to the launcher.
     const env = { ...process.env, NODE_OPTIONS: process.env.NODE_OPTIONS?.match(OF_YARN)?.join(" ") };
     const main = moduleFile("control-plane/testing/main.node.ts");
-    this.#child = fork(main, { execPath, execArgv: [], env, stdio: ["ignore", "ignore", "inherit", "ipc"] });
+    this.#child = fork(main, { execArgv: [], env, stdio: ["ignore", "ignore", "inherit", "ipc"] });
     this.#child.on("message", async (message: Reply | StubCall) => {
       if ("id" in message) return this.#waiting.get(message.id)?.(message);
       const reply: StubReply = { call: message.call, outcome: await callStub(message.chain) };
@@ -39,13 +38,6 @@ export class LauncherProcess {
       this.#child.on("exit", (code, signal) => end(signal ?? `exit code ${code}`));
       this.#child.on("error", ({ message }) => end(message));
     });
-  }
-
-  /** Starts the process on a Node that is new enough. */
-  static async start(callStub: CallStub): Promise<LauncherProcess> {
-    const ownNode = pathToFileURL(packageFile("control-plane/package/own-node.mjs")).href;
-    const { suitableNode }: { suitableNode(): string } = await import(/* @vite-ignore */ ownNode);
-    return new LauncherProcess(suitableNode(), callStub);
   }
 
   /** Rejects with the launcher's error, or if it has ended. */

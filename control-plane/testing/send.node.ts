@@ -10,8 +10,7 @@ import { BROWSER_LANGUAGE } from "../../config/runtime/http/browser-headers.ts";
 import { MiB } from "../../config/runtime/units.ts";
 
 /**
- * The default headers of a test's request. Users' tests depend on them, so they are not updated with Chrome. They omit
- * zstd, which Node 20 cannot decode.
+ * The default headers of a test's request. Users' tests depend on them, so they are not updated with Chrome.
  */
 export const BROWSER_HEADERS: Readonly<Record<string, string>> = {
   accept:

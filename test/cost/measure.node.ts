@@ -100,7 +100,7 @@ async function writeTable(): Promise<void> {
   );
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   const { lease } = parseArgs({ options: { lease: { type: "string" } } }).values;
   if (lease === undefined) await writeTable();
   else if (/^[1-9]\d*$/.test(lease)) await printBills(Number(lease));

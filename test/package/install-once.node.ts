@@ -21,8 +21,6 @@ export async function setup(tests: TestProject): Promise<() => void> {
   try {
     const [tarball, project] = [await tarballIn(scratch), new Project(join(scratch, "first install"))];
     await project.run("npm install --prefix . --ignore-scripts", tarball);
-    // On an older Node, the first command fetches one and says so.
-    await project.run("npx meridian --version");
     tests.provide("tarball", tarball);
     tests.provide("installation", project.folder);
     return remove;

@@ -191,8 +191,7 @@ describe("the tarball, installed in an empty folder without install scripts", ()
   test("runs under wrangler dev, where that app does not get the control API's requests", async () => {
     const classes = 'export { Hub, Meter, Shard } from "meridian/worker";';
     project.write("meridian.worker.ts", project.read("meridian.worker.ts") + classes);
-    // wrangler by itself refuses Node 20.
-    await project.serving(`${process.execPath} node_modules/.bin/${DEV}`, async () => {
+    await project.serving(`node_modules/.bin/${DEV}`, async () => {
       await expectHitUntilPurge(project, `--tag product-7 --api ${DEV_CONTROL}`);
       expect(await textOf(`${DOOR}/hello/you`)).toBe('{"hello":"you"}');
       expect(await project.run(`curl -si ${DOOR}/hello/you -H Host:control.localhost`)).toMatch(/^HTTP\/1.1 40[14]/);

@@ -16,7 +16,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { cp } from "node:fs/promises";
-import { homedir, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Program, run, start } from "../sites/program.node.ts";
@@ -32,8 +32,6 @@ const env = {
   PATH: process.env.PATH?.split(delimiter)
     .filter((folder) => !folder.includes("node_modules"))
     .join(delimiter),
-  // A test with another HOME keeps the Node that Meridian has fetched.
-  XDG_CACHE_HOME: process.env.XDG_CACHE_HOME || join(homedir(), ".cache"),
   npm_config_prefer_offline: "true",
   npm_config_audit: "false",
   // A cancelled test removes its installation. npx must not then fetch and run another package named `meridian`.

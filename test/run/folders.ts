@@ -93,7 +93,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "control-plane/monitoring/": ["scenario/alerts", "deployed/origin-alerts", "deployed/dead-origin"],
   "control-plane/operations/": scenarios("local/tokens one-cdn rollout"),
-  "control-plane/package/": ["scenario/own-node", "package/install", "package/editor"],
+  "control-plane/package/": ["package/install", "package/editor"],
   "control-plane/purge/": [...scenarios("complete durability one-cdn"), "platform/tags", "sim/exhaustive"],
   "control-plane/relay/": ["platform/purges", "sites/mediawiki"],
   "control-plane/site/": ["scenario/local/doctor-site", "package/tutorial", ...sites("express nginx")],

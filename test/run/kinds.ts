@@ -57,7 +57,7 @@ export const SLOW_PARTS: Readonly<Record<string, readonly Kind[]>> = {
 const matches = (path: string, pattern: string): boolean =>
   /[*{]/.test(pattern) ? matchesGlob(path, pattern) : path === pattern;
 
-/** Node 24.16 takes two milliseconds for each path, and the selection of tests looks up each path many times. */
+/** Matching globs is slow, and the selection of tests looks up each path many times. */
 const knownKinds = new Map<string, Kind | undefined>();
 
 /** The kind of the file at this path from the root; undefined if it is no test file. */

@@ -16,13 +16,11 @@ import { FakeApi, RECEIPT, REGION_LIST } from "../control-plane/cli/fake-api.ts"
 const run = promisify(execFile);
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const PACKAGE = `${ROOT}control-plane/client`;
-/** The project's own Node comes first, as in its npm scripts. */
-const environment = { ...process.env, PATH: `${ROOT}node_modules/.bin:${process.env.PATH}` };
 
 let folder: string;
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), "meridian-package-"));
-  const options = { cwd: folder, env: environment };
+  const options = { cwd: folder };
   await run("npm", ["pack", PACKAGE, "--pack-destination", folder], options);
   const tarball = readdirSync(folder).find((name) => name.endsWith(".tgz")) as string;
   writeFileSync(join(folder, "package.json"), '{ "private": true, "type": "module" }');
@@ -47,7 +45,7 @@ test("the README's example purges and prefetches, with nothing else installed", 
       ? { status: 200, body: { ...RECEIPT, state: "complete" } }
       : { status: 200, body: LINES.map((line) => `${JSON.stringify(line)}\n`).join("") },
   );
-  const env = { ...environment, MERIDIAN_API: address, MERIDIAN_TOKEN: "secret" };
+  const env = { ...process.env, MERIDIAN_API: address, MERIDIAN_TOKEN: "secret" };
   const { stdout } = await run("node", ["example.js"], { cwd: folder, env });
   api.stop();
   expect(stdout).toBe(`${RECEIPT.id} complete 2\n`);
@@ -60,7 +58,7 @@ test("the README's example purges and prefetches, with nothing else installed", 
 test("its command relays a PURGE, and stops at SIGTERM", async () => {
   const api = new FakeApi();
   const address = await api.start(() => ({ status: 200, body: RECEIPT }));
-  const env = { ...environment, MERIDIAN_API: address, MERIDIAN_TOKEN: "secret" };
+  const env = { ...process.env, MERIDIAN_API: address, MERIDIAN_TOKEN: "secret" };
   const options = ["--listen", "0", "--site", "https://shop.example", "--state", "state", "--json"];
   const relay = spawn(join(folder, "node_modules/.bin/meridian-relay"), options, { cwd: folder, env });
   onTestFinished(() => {
@@ -109,7 +107,7 @@ test("its types are those of the API's schemas, and need no others", async () =>
     ...{ module: "nodenext", allowImportingTsExtensions: true, skipLibCheck: false },
   };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions, files: ["program.ts"] }));
-  const { stdout } = await run(`${ROOT}node_modules/.bin/tsc`, ["-p", "."], { cwd: folder, env: environment }).catch(
+  const { stdout } = await run(`${ROOT}node_modules/.bin/tsc`, ["-p", "."], { cwd: folder }).catch(
     (failure: { stdout: string }) => failure,
   );
   expect(stdout).toBe("");

@@ -49,5 +49,6 @@ outputs:
     description: How many responses are in regions' caches after the refill and the prefetch
 
 runs:
+  # The runner's own Node, whatever the workflow installs. So the script must use nothing newer.
   using: node24
   main: deploy.node.ts

@@ -318,6 +318,14 @@ test.each([
   expect(findings(`assets = { directory = "."${more} }\n${MAIN}`, {})).toEqual(expected);
 });
 
+test.each([
+  ["workers_dev = { url = false }", false],
+  ["workers_dev = { url = true }", true],
+  ["workers_dev = { email = false }", undefined],
+])("%s counts as the plain setting %s", (line, expected) => {
+  expect(settingsOf(`${line}\n`).workers_dev).toBe(expected);
+});
+
 test("wrangler's copy of a file has other routes in one environment, and never opens workers.dev", async () => {
   const settings = settingsOf(`${STAGING}route = "s.example.com/*"\nvars.A = 1\n`.replace(MAIN, ""), "staging");
   const read = async (copy: string) => readSettings("staging", copy);

@@ -30,7 +30,7 @@ const problemsOf = (results: readonly CheckResult[]): string[] =>
 describe("the checks of a machine", () => {
   const clone = { npm: "11.0.0", packageError: undefined, browser: "/usr/bin/chromium" };
   const good: MachineInfo = {
-    node: "24.21.0",
+    node: "26.15.1",
     takenPorts: [],
     availableMemory: bytes(8192 * MiB),
     regions: ["weur", "enam", "apac"],
@@ -40,7 +40,6 @@ describe("the checks of a machine", () => {
   test("find nothing where all is well", () => expect(problemsOf(checkMachine(good))).toEqual([]));
 
   test.each([
-    [{ node: "20.1.0" }, "problem node: 20.1.0"],
     [{ npm: undefined }, "problem npm: cannot be run"],
     [{ npm: "9.8.1" }, "warning npm: 9.8.1 is old"],
     [
