@@ -80,6 +80,24 @@ test.each([
   expect(detail).toContain(why);
 });
 
+test.each([
+  ["/a/ /b/", "prefix"],
+  [`${H}/a/,/b/\n/c/`, "prefix"],
+  ["prefix:/a/ /b/", "url"],
+  ['["prefix:/a/;prefix:/b/"]', "url"],
+  ["tag:a|tag:b", "url"],
+] as const)("%j is refused, because its second item would be lost in the first", (text, usual) => {
+  expect(refused(text, { usual, site: H })).toContain("a line of its own");
+});
+
+test("a prefix in quotes may have a comma before a slash", () => {
+  expect(read(`prefix:"${H}/iiif/200,/"`)).toEqual([`prefix ${H}/iiif/200,/`]);
+});
+
+test("whole URLs on one line are a prefix each", () => {
+  expect(read(`${H}/a/ ${H}/b/`, { usual: "prefix" })).toEqual([`prefix ${H}/a/`, `prefix ${H}/b/`]);
+});
+
 test("any number of spaces separates two URLs, and a URL with 30,000 of them is too long", () => {
   expect(read(`${H}/a${" ".repeat(30_000)}${H}/b`)).toEqual(["/a", "/b"]);
   expect(refused(`${H}/a${" ".repeat(30_000)}b`)).toContain("at most 8192 characters");
