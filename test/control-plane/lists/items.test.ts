@@ -98,6 +98,15 @@ test("whole URLs on one line are a prefix each", () => {
   expect(read(`${H}/a/ ${H}/b/`, { usual: "prefix" })).toEqual([`prefix ${H}/a/`, `prefix ${H}/b/`]);
 });
 
+test.each(["tag:a # old", "tag: a # old"])("the first line %j is an item, and no heading", (line) => {
+  expect(read(`${line}\n${H}/a`)).toEqual(["tag a", "/a"]);
+});
+
+test("two tags on the first line, or in each cell of a column, are refused and not skipped", () => {
+  expect(refused(`tag:a tag:b\n${H}/a`)).toMatch(/^line 1 /);
+  expect(refused(`url,tags\n${H}/a,tag:a tag:b`)).toMatch(/^line 2, column "tags" /);
+});
+
 test("any number of spaces separates two URLs, and a URL with 30,000 of them is too long", () => {
   expect(read(`${H}/a${" ".repeat(30_000)}${H}/b`)).toEqual(["/a", "/b"]);
   expect(refused(`${H}/a${" ".repeat(30_000)}b`)).toContain("at most 8192 characters");
