@@ -47,6 +47,7 @@ describe("a line with several readings is purged under all, and prefetched only 
     [`${H}/a.`, ["/a.", "/a"]],
     [`${H}/cafe\u0301`, ["/cafe%CC%81", "/caf%C3%A9"]],
     [`${H}/cafÃ©`, ["/caf%C3%83%C2%A9", "/caf%C3%A9"]],
+    [`${H}/a,/`, ["/a,/", "/a", "/"]],
     [`${H}/a${H}/b`, [`/a${H}/b`, "/a", "/b"]],
   ])("%j", (text, expected) => {
     expect(read(text)).toEqual(expect.arrayContaining(expected));
