@@ -156,6 +156,7 @@ describe("a field for tags", () => {
     "product-1,Green tea",
     "| product-1 | Tea |",
     "tea hats\nshoes",
+    "[tea, hats]",
     "#N/A",
     '[{"tag": "product-1", "title": "Tea"}]',
     '["product-1", "Tea"]\n["product-2", "Hats"]',
