@@ -12,6 +12,6 @@ export function saveReason(method: string, url: string): string {
   return reason.length > SAVE_REASON_CHARACTERS ? reason.slice(0, SAVE_REASON_CHARACTERS - 1) + MASK : reason;
 }
 
-/** The URL that a purge's reason names, if a save caused it. No token's name has a `:` or a `*`. */
+/** The URL that a purge's reason names, if a save caused it. Its requester is then a route, or `*` for several. */
 export const savedUrlOf = ({ by, reason }: { readonly by: string; readonly reason?: string }): string | undefined =>
-  /[:*]/.test(by) ? reason?.slice(reason.indexOf(" ") + 1) : undefined;
+  /^(?:route:|\*$)/.test(by) ? reason?.slice(reason.indexOf(" ") + 1) : undefined;

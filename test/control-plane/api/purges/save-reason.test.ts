@@ -13,6 +13,7 @@ test.each([
   [{ hosts: ["site.test"] }, "*", undefined],
   [{ tags: ["meridian-*"] }, "route:editors", undefined],
   [{ hosts: ["site.test"] }, "ann", reason],
+  [{ hosts: ["site.test"] }, "access:ann@site.test", reason],
 ])("a token with the limits %j reads, of a purge by %s, the reason %s", (token, by, expected) => {
   expect(receiptFor(token, { ...receipt, by }).reason).toBe(expected);
 });
