@@ -74,7 +74,8 @@ let cities: ReadonlyMap<string, string> | undefined;
 export function countryNamed(text: string): string | undefined {
   const code = text.trim().toUpperCase();
   if (countryPlace(code) !== undefined) return code;
-  const long = LONG_CODES.split(/\s+/).find((entry) => entry.slice(0, 3) === code);
+  // Only in capitals, because "and", "can" and "per" are words too.
+  const long = LONG_CODES.split(/\s+/).find((entry) => entry.slice(0, 3) === text.trim());
   if (long !== undefined) return long.split(":")[1] ?? long.slice(0, 2);
   countries ??= byName([...localeNames("long"), ...localeNames("short"), ...entriesOf(OTHER_NAMES)]);
   return countries.get(plain(text));
