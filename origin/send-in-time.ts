@@ -76,7 +76,7 @@ export function sendInTime<Body, Socket>(
     };
     const onAbort = () => {
       const age = Math.max(0, ports.now() - sentAt);
-      const isPoll = age >= CANCELLED_POLL_MILLIS && request.mayBeHeld?.();
+      const isPoll = age >= CANCELLED_POLL_MILLIS && request.isLikelyLongPoll?.();
       const left = Math.min(CANCELLED_FETCH_MILLIS - age, CANCELLED_POLL_MILLIS - (age % CANCELLED_POLL_MILLIS));
       if (isWaiting && isFetch && !isPoll && left > 0) cancelAbort = ports.after(millis(left), onAbort);
       else giveUp("cancelled");

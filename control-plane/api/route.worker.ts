@@ -30,7 +30,7 @@ export interface ControlEnv {
 
 export type ControlApp = Hono<ControlEnv>;
 
-/** A handler's input. `token` is the requester's; public routes have none. */
+/** A handler's input. `token` is the requester's; public routes get `NOBODY`. */
 export interface Call<Query> {
   readonly context: Context;
   readonly token: TokenRecord;

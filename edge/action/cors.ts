@@ -1,7 +1,7 @@
 // Which sites' scripts may read a route's responses (Fetch standard, "CORS protocol"). The edge responds to preflights
-// without the origin. The origin's own CORS headers are replaced, because they were meant for the request that filled
-// the cache. `Vary: Origin` is added only for the client: shared fills never send `Origin`, so entries do not vary by
-// it.
+// without asking the origin server. That server's own CORS headers are replaced, because they were meant for the request
+// that filled the cache. `Vary: Origin` is added only for the client: shared fills never send `Origin`, so entries do not
+// vary by it.
 
 import type { Actions } from "../../config/schema/action-schema.ts";
 import { HeadersList } from "../http/headers-list.ts";

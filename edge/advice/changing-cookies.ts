@@ -33,7 +33,7 @@ function changingNames(route: Route, misses: readonly RoutedMiss[], { traffic }:
   const suspects =
     traffic?.changingCookies.flatMap((cookie) => (cookie.route === route.name ? cookie.name : [])) ??
     unknownCookiesOf(
-      misses.filter((one) => one.isDoubted && one.miss.cause === "cookie" && forecastOf(one).kind === "miss"),
+      misses.filter((one) => one.hasUnclearedTraits && one.miss.cause === "cookie" && forecastOf(one).kind === "miss"),
     );
   return suspects.filter((name) => !isDueToNonce(name));
 }

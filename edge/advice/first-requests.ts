@@ -86,7 +86,7 @@ function isForEverybody(one: RoutedMiss, { traffic }: Evidence): boolean {
   const { cause, cookies, withheld } = one.miss;
   if (cause !== "compared") return isSharedFile(one);
   const hasDiffered = cookies.some(anyOf(traffic?.changingCookies.map(({ name }) => name) ?? []));
-  return !hasDiffered && !hasCredential(withheld) && isSharedFile({ ...one, isDoubted: false });
+  return !hasDiffered && !hasCredential(withheld) && isSharedFile({ ...one, hasUnclearedTraits: false });
 }
 
 const isSharedFile = (one: RoutedMiss): boolean =>

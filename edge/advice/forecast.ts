@@ -1,7 +1,9 @@
 // Predicts whether requests like an observed miss would be hits. It calls the functions that decide for real requests,
-// in their order: admission, the visitor's own response, the fill's, and whether that suits the visitor. The results of
-// comparisons come from the evidence. Three cacheable responses count as misses too: one that has expired with a
-// lifetime under a minute, one whose key has a parameter such as `utm_source`, and one that each browser fetches anew.
+// in their order. Whether a visitor's response equals a fill's is taken from the recorded misses.
+// Three cacheable responses count as misses too:
+// - one that has expired, with a lifetime under a minute
+// - one whose key has a parameter such as `utm_source`
+// - one that each browser fetches anew
 
 import type { Miss } from "../../config/runtime/metrics/miss.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
@@ -29,8 +31,8 @@ const SHORT_LIFE_MILLIS = 60_000;
 /** The `maxRetentionSeconds` that forecasts assume. It is far above any TTL that matters to them. */
 const RETENTION_SECONDS = 86_400;
 
-/** Why caching a response might do harm. hazards.ts finds the reason, and withheld.ts explains it to users. */
-export type Unshared =
+/** Why caching a response might do harm. hazards.ts finds the reason, and withheld.ts says what each one means. */
+export type SharingRisk =
   "development" | "name" | "token" | "own-data" | "own-file" | "written" | "turned-away" | "private";
 
 /** An observed miss, with its route in the present configuration and what other requests reveal about it. */
@@ -48,9 +50,12 @@ export interface RoutedMiss {
   /** Whether the body is rendered HTML without a doctype, which `pageSeconds` skips. */
   readonly isFragment?: boolean | undefined;
   /** Why caching the response might do harm. */
-  readonly unshared?: Unshared | undefined;
-  /** Whether the request missed because its visitor's cookies or other traits are not cleared. */
-  readonly isDoubted: boolean;
+  readonly unshared?: SharingRisk | undefined;
+  /**
+   * Whether the request missed because of its visitor's traits, such as cookies. A trait is cleared once comparisons
+   * have shown that it does not change the response.
+   */
+  readonly hasUnclearedTraits: boolean;
   /** The headers on which the response depends without naming them in `Vary`, if a tool has found any. */
   readonly needs?: readonly string[] | undefined;
 }
@@ -69,7 +74,7 @@ const missed = (cause: string): Forecast => ({ kind: "miss", cause });
 export const isOfNewBrowser = ({ miss, route }: Pick<RoutedMiss, "miss" | "route">): boolean =>
   (miss.cause === "vary-miss" || miss.cause === "scout") && variesByAgent(miss, route);
 
-export function forecastOf({ miss, route, fillCookies, isDoubted, needs, isFragment }: RoutedMiss): Forecast {
+export function forecastOf({ miss, route, fillCookies, hasUnclearedTraits, needs, isFragment }: RoutedMiss): Forecast {
   // Check that the route and the request's cookies allow a lookup.
   const { url, cause, lastAt: at } = miss;
   const request = requestOf(miss);
@@ -99,7 +104,7 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs, isFragm
   if (decision.kind === "refuse") return missed(decision.reason);
   if (isFragment && hasPageLifetime({ ...head, headers }, policy, url)) return missed("fragment");
   if (lacksStrongTag(miss)) return missed("too-large");
-  // A fill that has set a cookie is shared only if its body equals a visitor's (edge/sharing/agreement.ts).
+  // A fill that sets a cookie is shared only if its body equals a visitor's, which a changing body never does.
   if (miss.isUnsteady && fillCookies.length > 0) return missed("set-cookie");
 
   // Check that the stored response may serve this visitor.
@@ -114,8 +119,8 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs, isFragm
   const usableFor = millis(alwaysRevalidate ? 0 : freshFor + staleWhileRevalidateFor);
   if (usableFor === 0 || (cause === "stale" && usableFor < SHORT_LIFE_MILLIS)) return missed("stale");
 
-  // Check that fills get the same response as visitors. A response that depends on a header which fills lack would be
-  // refused, or be the wrong one.
+  // Check that fills get the same response as visitors. That fails if the response depends on a header which fills
+  // lack. If no tool has searched for such headers, a failed comparison counts as a sign of one.
   const lacksHeader = needs?.some((name) => !isSentByRoute(route, name)) ?? isDisagreement(cause);
   if (lacksHeader) return missed("fill-differs");
   if (cause === "fill-limited" && route.forward !== "all") return missed(cause);
@@ -124,7 +129,8 @@ export function forecastOf({ miss, route, fillCookies, isDoubted, needs, isFragm
 
   // Predict a hit, unless the visitor's traits would stay uncleared, or the key has a parameter such as `utm_source`.
   const traits = doubtedTraits(stored, visitor);
-  if (traits.length > 0 && (isDoubted || miss.isUnsteady)) return missed(isDoubted ? cause : "compared");
+  if (traits.length > 0 && (hasUnclearedTraits || miss.isUnsteady))
+    return missed(hasUnclearedTraits ? cause : "compared");
   const { key, forwardPath } = cacheKey({ url, headers: request }, route);
   // No advice removes a parameter that the owner has listed in `only`.
   const isChosen = typeof route.key.query === "object" && "only" in route.key.query;

@@ -26,7 +26,7 @@ export function withLearning(misses: readonly RoutedMiss[], ofRoute: readonly Ro
   const learning = ofRoute.filter(
     (one) => paths.has(one.path) && LEARNING.includes(one.miss.cause) && !misses.includes(one),
   );
-  return [...misses, ...learning.map((one) => ({ ...one, isDoubted: false }))];
+  return [...misses, ...learning.map((one) => ({ ...one, hasUnclearedTraits: false }))];
 }
 
 /**
@@ -42,7 +42,7 @@ export function wonBy(misses: readonly RoutedMiss[], urls: "new" | "cached", { t
   for (const same of Map.groupBy(hits, ({ key }) => key).values()) {
     const sum = (member: "requests" | "counted"): number => same.reduce((all, one) => all + one[member], 0);
     const counted = sum("counted");
-    if (traffic === undefined || same.every(({ isDoubted }) => isDoubted)) {
+    if (traffic === undefined || same.every(({ hasUnclearedTraits }) => hasUnclearedTraits)) {
       won += sum("requests");
       continue;
     }

@@ -11,7 +11,7 @@ import type { HeadersList } from "../http/headers-list.ts";
 import { hasUnsharedName } from "../http/unshared-paths.ts";
 import { cookiesIn, roleOf } from "../request/cookies.ts";
 import { type CompletedRequest, isWrite } from "../request/edits.ts";
-import type { RoutedMiss, Unshared } from "./forecast.ts";
+import type { RoutedMiss, SharingRisk } from "./forecast.ts";
 import { acceptanceOf, hasOwnCookie, isHtml, isRendered, withoutQuery } from "./miss.ts";
 
 /**
@@ -33,7 +33,7 @@ export const isOfDevelopment = (url: string): boolean => DEVELOPMENT_PATH.test(p
 /**
  * Why a response seems personal or momentary, judging only by its URL, status and headers. Undefined if it does not.
  */
-export function unsharedByLook({ path, miss }: Pick<RoutedMiss, "path" | "miss">): Unshared | undefined {
+export function unsharedByLook({ path, miss }: Pick<RoutedMiss, "path" | "miss">): SharingRisk | undefined {
   const named = miss.wants === "asset" && !isRendered(miss) ? path.replace(ASSET_NAME, "/") : path;
   if (hasUnsharedName(named)) return "name";
   if (!isRendered(miss) || isHtml(miss)) return undefined;
@@ -142,7 +142,7 @@ export const isGuest = (miss: Miss): boolean => !hasOwnCookie(miss) && !hasCrede
 export function writeTest(
   hazards: readonly Hazard[],
   savedUrls: readonly string[],
-): (miss: Miss) => Unshared | undefined {
+): (miss: Miss) => SharingRisk | undefined {
   const saved = new Set(savedUrls.map(resourceOf));
   return (miss) => {
     const [own, resource] = [listed(miss.url), resourceOf(miss.url)];

@@ -56,7 +56,7 @@ export class LentSlots {
       if (report.state === "ended") end();
       else stopTimer = lapseLater();
     });
-    return { id, origin, cancel: end, header: header.promise, returned: returned.promise };
+    return { id, origin, cancel: end, head: header.promise, returned: returned.promise };
   }
 
   /** Renews or returns a slot. A report on a slot that has lapsed changes nothing. */

@@ -6,7 +6,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import type { After } from "../../config/runtime/time/timers.ts";
 import { epochMillis, millis } from "../../config/runtime/units.ts";
-import type { Gathering, UploadState } from "../ports.ts";
+import type { UploadBuffering, UploadState } from "../ports.ts";
 import { MinimumRate } from "./minimum-rate.ts";
 import { type ReadAhead, type ReadTimeout, readAhead } from "./read-ahead.ts";
 
@@ -123,7 +123,7 @@ export function abortingIfBroken(source: ReadableStream<Uint8Array>, abort: () =
 export function gatherUpload(
   source: ReadableStream<Uint8Array>,
   contentLength?: string,
-): Gathering<ReadableStream<Uint8Array>> {
+): UploadBuffering<ReadableStream<Uint8Array>> {
   const reader = source.getReader();
   const ahead = readUploadAhead(reader, LIMITS.uploadHeadBytes - 1);
   const length = announcedLength(contentLength) ?? 0;

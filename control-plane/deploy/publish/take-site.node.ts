@@ -35,12 +35,13 @@ import type { RoutePlan } from "./route-plan.ts";
 const REHEARSAL_TRIES = 2;
 
 /** A deployment that is about to route a site's hosts to Meridian. */
-export interface Taking {
+export interface Cutover {
   readonly account: Account;
   readonly config: Config;
   readonly settings: PlatformSettings;
   /** The Worker's state before this deployment. */
   readonly before: LiveWorker;
+  /** `held` has the site's new routes, which the upload has held back for this step. */
   readonly plan: RoutePlan;
   /** The URLs to check for the site's new routes. */
   readonly targets: readonly HostTarget[];
@@ -50,7 +51,7 @@ export interface Taking {
   readonly interrupt: AbortSignal;
 }
 
-export interface TakingPorts {
+export interface CutoverPorts {
   /** Returns the network and the clock for checking hosts. `signal` aborts their requests and waits. */
   readonly portsFor: (signal?: AbortSignal) => ArrivalPorts;
   /** Replaces the Worker's routes. After a failure, some may still have been set. */
@@ -62,7 +63,7 @@ export interface TakingPorts {
 }
 
 /** The result of `takeSite`. After a failure, `state` says who serves the site. */
-export interface Taken extends Arrivals {
+export interface CutoverResult extends Arrivals {
   readonly state: readonly string[];
 }
 
@@ -71,23 +72,24 @@ export const asBefore = ({ held }: RoutePlan): string[] =>
   held.length === 0 ? [] : [`Meridian has not taken ${patternsOf(held)}: the site is as before.`];
 
 /** Adds the site's new routes, checks their hosts, and removes the routes again if the check fails. */
-export async function takeSite(taking: Taking, ports: TakingPorts, output: Output): Promise<Taken> {
-  const { account, settings, plan, targets, interrupt } = taking;
-  const failed = (errors: readonly string[], state: readonly string[]): Taken => ({
+export async function takeSite(cutover: Cutover, ports: CutoverPorts, output: Output): Promise<CutoverResult> {
+  const { account, settings, plan, targets, interrupt } = cutover;
+  const failed = (errors: readonly string[], state: readonly string[]): CutoverResult => ({
     errors,
     state,
     doubts: [],
     reached: [],
   });
   const arrival = ports.portsFor(interrupt);
-  const obstacles = await obstaclesTo(taking, arrival, output);
+  const unreachable = unreachableHosts(cutover);
+  const obstacles = unreachable.length > 0 ? unreachable : await purgeHosts(cutover, arrival, output);
   if (interrupt.aborted) return failed([INTERRUPTED], asBefore(plan));
   if (obstacles.length > 0) return failed(obstacles, asBefore(plan));
   // Renews the login now, so that the routes can be removed without delay. The wait for the control host's certificate
   // may have taken minutes.
-  const [before] = await Promise.all([pagesBefore(targets, taking.expected, arrival), account.renew?.()]);
-  const expected = { ...taking.expected, before };
-  const rehearsed = await Promise.all(targets.map((target) => rehearse(target, { ...taking, expected }, arrival)));
+  const [baseline] = await Promise.all([pagesBefore(targets, cutover.expected, arrival), account.renew?.()]);
+  const expected = { ...cutover.expected, before: baseline };
+  const rehearsed = await Promise.all(targets.map((target) => rehearse(target, { ...cutover, expected }, arrival)));
   const errors = interrupt.aborted ? [INTERRUPTED] : rehearsed.flatMap(({ error }) => error ?? []);
   if (errors.length > 0) return failed(errors, asBefore(plan));
   const causes = new Set(rehearsed.flatMap(({ skipped }) => skipped ?? []));
@@ -95,7 +97,7 @@ export async function takeSite(taking: Taking, ports: TakingPorts, output: Outpu
 
   for (const { warning } of rehearsed) if (warning !== undefined) output.err(`warning: ${warning}`);
   output.err(`Adding ${patternsOf(plan.held)}. Unless the check then passes, that is undone.`);
-  const undo = (): Promise<string[]> => giveBack(taking, ports.portsFor().pause);
+  const undo = (): Promise<string[]> => rollBackRoutes(cutover, ports.portsFor().pause);
   try {
     if ((await ports.setRoutes(account.id, settings, plan.all)) === "failed")
       return failed(
@@ -130,40 +132,42 @@ async function withRetries<Result>(
 const whyNoApi = (settings: PlatformSettings, config: Config): string =>
   ingressOf(settings, config).controlHost ? "no control API was reached" : "there is no controlHost";
 
-/**
- * Purges the hosts that are about to be routed to Meridian, and returns any reasons not to route them. One is a host
- * that cannot reach the Worker. Another is a failed purge of a host that was in the last deployment's routes.
- */
-async function obstaclesTo(
-  { config, settings, before, plan, targets, expected, rehearsal, interrupt }: Taking,
-  ports: ArrivalPorts,
-  output: Output,
-): Promise<string[]> {
-  const certain = targets.flatMap(({ name, url }) => {
+/** An error for each host whose requests cannot reach the Worker. */
+const unreachableHosts = ({ targets, expected }: Cutover): string[] =>
+  targets.flatMap(({ name, url }) => {
     const cause = url && whyNoRequests(expected.hosts, new URL(url).hostname);
     return cause ? [`${name}: ${cause}.`] : [];
   });
-  if (certain.length > 0) return certain;
-  // Pages cached earlier may be outdated, because Meridian saw none of the site's edits while it had no route.
-  if (before.code === "meridian") {
-    const isPurged = (cause: string | undefined): boolean => cause === undefined;
-    const error = rehearsal
-      ? await withRetries(() => rehearsal.purge(plan.held), isPurged, ports)
-      : whyNoApi(settings, config);
-    if (interrupt.aborted) return [];
-    const unpurged = `Pages that Meridian has cached for ${patternsOf(plan.held)} earlier were not purged: ${error}.`;
-    const earlier = routesIn(before.variables[ROUTES_VARIABLE] ?? "").map(hostPattern);
-    if (error === undefined) output.out(`Purged what Meridian had cached for ${patternsOf(plan.held)}.`);
-    else if (ports.fetchHost === undefined || !plan.held.some((route) => earlier.includes(hostPattern(route))))
-      output.err(`warning: ${unpurged}`);
-    else {
-      const command = `npx meridian wrangler triggers deploy${environmentOption(settings)}`;
-      return [
-        unpurged,
-        `If you have purged them yourself, or accept them, this adds the routes unchecked:  ${command}`,
-      ];
-    }
+
+/**
+ * Purges the hosts that are about to get routes, because Meridian saw none of their edits while it had none. Returns
+ * errors if a failed purge must stop the deployment.
+ */
+async function purgeHosts(
+  { config, settings, before, plan, rehearsal, interrupt }: Cutover,
+  ports: ArrivalPorts,
+  output: Output,
+): Promise<string[]> {
+  if (before.code !== "meridian") return [];
+  const isPurged = (cause: string | undefined): boolean => cause === undefined;
+  const error = rehearsal
+    ? await withRetries(() => rehearsal.purge(plan.held), isPurged, ports)
+    : whyNoApi(settings, config);
+  if (interrupt.aborted) return [];
+  if (error === undefined) {
+    output.out(`Purged what Meridian had cached for ${patternsOf(plan.held)}.`);
+    return [];
   }
+  const unpurged = `Pages that Meridian has cached for ${patternsOf(plan.held)} earlier were not purged: ${error}.`;
+  const earlier = routesIn(before.variables[ROUTES_VARIABLE] ?? "").map(hostPattern);
+  const wasServed = plan.held.some((route) => earlier.includes(hostPattern(route)));
+  // If no request may leave this machine, no purge could have succeeded.
+  const isOffline = ports.fetchHost === undefined;
+  if (wasServed && !isOffline) {
+    const command = `npx meridian wrangler triggers deploy${environmentOption(settings)}`;
+    return [unpurged, `If you have purged them yourself, or accept them, this adds the routes unchecked:  ${command}`];
+  }
+  output.err(`warning: ${unpurged}`);
   return [];
 }
 
@@ -173,18 +177,18 @@ async function obstaclesTo(
  */
 async function rehearse(
   { name, url }: HostTarget,
-  { config, settings, expected, rehearsal }: Taking,
+  { config, settings, expected, rehearsal }: Cutover,
   ports: ArrivalPorts,
 ): Promise<{ readonly error?: string; readonly warning?: string; readonly skipped?: string }> {
   const [region] = regionsOf(config);
   if (url === undefined || region === undefined) return {};
   if (rehearsal === undefined) return { skipped: whyNoApi(settings, config) };
   if (settings.hasOwnWorker) return { skipped: "your own code may respond without the origin" };
-  const before = statusOf(expected.before?.get(url));
+  const baseline = statusOf(expected.before?.get(url));
   // Does not compare statuses if the zone or the configuration may redirect visitors away from the origin's page. The
   // later host check still does.
   const mayRedirect = config.routes.some(({ actions }) => actions?.redirect?.hosts || actions?.redirect?.paths);
-  const isComparable = before !== undefined && before < 300 && !mayRedirect;
+  const isComparable = baseline !== undefined && baseline < 300 && !mayRedirect;
   const result = await withRetries(
     () => rehearsal.request(url, region),
     (one) => one.kind === "responded",
@@ -195,13 +199,13 @@ async function rehearse(
     return { error: `${name}: Meridian does not reach the origin, or the origin fails (${result.cause}).` };
   const isWorse = result?.kind === "responded" && result.status >= 400 && isComparable;
   if (!isWorse) return {};
-  const change = `its first page responds with ${before}, but the origin gives Meridian ${result.status}`;
+  const change = `its first page responds with ${baseline}, but the origin gives Meridian ${result.status}`;
   return { warning: `${name}: ${change}. A rule of the zone may explain that, so the check decides.` };
 }
 
 /** Removes the site's new routes, and says who serves their hosts now. */
-async function giveBack(
-  { account, settings, plan, expected }: Taking,
+async function rollBackRoutes(
+  { account, settings, plan, expected }: Cutover,
   pause: ArrivalPorts["pause"],
 ): Promise<string[]> {
   const added = (hosts: AccountHosts) =>
@@ -228,9 +232,9 @@ async function giveBack(
       `Remove it in Cloudflare's dashboard, or with:  ${undeployCommand(settings, left)}`,
     ];
   }
-  const unread = plan.held.filter(
+  const withUnknownDns = plan.held.filter(
     ({ kind, pattern }) => kind === "domain" && !expected.hosts.lookedUp.includes(pattern),
   );
-  const record = `If you let wrangler replace a DNS record of ${patternsOf(unread)}, create that record again.`;
-  return [...asBefore(plan), ...(unread.length === 0 ? [] : [record])];
+  const record = `If you let wrangler replace a DNS record of ${patternsOf(withUnknownDns)}, create that record again.`;
+  return [...asBefore(plan), ...(withUnknownDns.length === 0 ? [] : [record])];
 }

@@ -27,7 +27,7 @@ export async function reportedResponse(
   now: () => EpochMillis,
 ): Promise<UpstreamResult> {
   const requestAt = now();
-  const header = await slot.header;
+  const header = await slot.head;
   if (header === undefined) return { ...NO_FREE_CONNECTION, handover: { region } };
   const responseAt = now();
   const times = { requestAt, responseAt, timings: { origin: millis(responseAt - requestAt) } };

@@ -12,7 +12,7 @@ import { matchingPurges } from "../../../control-plane/purge/matching-purges.ts"
 import { PurgeSet, type Verdict } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { absoluteUrls, EVERYTHING } from "../../../control-plane/purge/scope.ts";
-import { hashesOf, namedBy, SPELLING } from "../../../control-plane/purge/scope-hashes.ts";
+import { HASH_VERSION, hashesOf, namedBy } from "../../../control-plane/purge/scope-hashes.ts";
 import { covers } from "../../../control-plane/purge/vector.ts";
 import { canonicalUrls } from "../../../edge/request/cache-key.ts";
 import { Chance } from "../../sim/chance.ts";
@@ -80,7 +80,7 @@ test("expired hashes take no room, and their purges still hold", () => {
 
 test("a fold applies in full if its hashes are missing, or have another spelling", () => {
   const delta = imported(20).deltaSince({});
-  const verdicts = [SPELLING, SPELLING + 1, undefined].map((spelling) => {
+  const verdicts = [HASH_VERSION, HASH_VERSION + 1, undefined].map((spelling) => {
     const records = delta.records.map(({ hashed, ...rest }) =>
       hashed && spelling ? { ...rest, hashed: { ...hashed, spelling } } : rest,
     );
@@ -148,7 +148,7 @@ const KEY_RULES = ["all", "none", "except-campaigns", { only: ["a"] }, { except:
   return (text: string) => remembered(known, text, () => rule(text));
 });
 
-test("scopes keep their hashes for as long as SPELLING stays the same", () => {
+test("scopes keep their hashes for as long as HASH_VERSION stays the same", () => {
   const characters = Array.from({ length: 256 }, (_, code) => [
     String.fromCharCode(code),
     `%${code.toString(16).padStart(2, "0")}`,
@@ -158,9 +158,9 @@ test("scopes keep their hashes for as long as SPELLING stays the same", () => {
     ...[...PATHS, "/d".repeat(99)].map((path) => ({ kind: "prefix", prefix: `//a.test${path}` }) as const),
     ...OTHER_SCOPES,
   ];
-  // Never change a digest: stored hashes would acquit purged responses. Raise SPELLING, and add its digest.
+  // Never change a digest: stored hashes would acquit purged responses. Raise HASH_VERSION, and add its digest.
   const digests: Record<number, string> = { 1: "1wsppbj2yvd21" };
-  expect(shortHash(JSON.stringify(scopes.map(hashesOf)))).toBe(digests[SPELLING]);
+  expect(shortHash(JSON.stringify(scopes.map(hashesOf)))).toBe(digests[HASH_VERSION]);
 });
 
 test("the hashes of a URL name all responses that it matches, under any key rules", () => {

@@ -8,7 +8,7 @@ const header = { status: 200, fields: [] };
 
 function lend(world = new World()) {
   const slots = new LentSlots(world.ports);
-  const { id, returned, header: reported } = slots.lend("site");
+  const { id, returned, head: reported } = slots.lend("site");
   const returns = [];
   void returned.then(async () => returns.push(await reported));
   return { world, slots, id, returns, reported };
@@ -57,5 +57,5 @@ test("a cancelled slot returns at once, and leaves no timer", async () => {
   const slot = new LentSlots(world.ports).lend("site");
   slot.cancel();
   expect(world.timers).toBe(0);
-  expect(await Promise.all([slot.header, slot.returned])).toEqual([undefined, undefined]);
+  expect(await Promise.all([slot.head, slot.returned])).toEqual([undefined, undefined]);
 });
