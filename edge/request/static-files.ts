@@ -42,6 +42,12 @@ export const holdsFile = ({ status, headers }: { readonly status: number; readon
  */
 export type RequestPurpose = "asset" | "download" | "embedded" | "events" | "page";
 
+/** Whether a browser opens the URL as a page. Over plain HTTP, browsers send no `Sec-Fetch-Mode`. */
+export const navigates = (headers: HeadersList): boolean =>
+  headers.has("sec-fetch-mode")
+    ? headers.get("sec-fetch-mode") === "navigate"
+    : headers.get("accept")?.startsWith("text/html,") === true;
+
 const EMBEDDED = /^(?:image|style|script|font|audio|video|track)$/;
 
 export function purposeOf(url: string, headers: HeadersList): RequestPurpose {

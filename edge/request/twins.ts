@@ -9,6 +9,7 @@
 import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import { dataOfPage, inAnyBuild, pageOfForm } from "../../control-plane/purge/page-data.ts";
 import type { HeadersList } from "../http/headers-list.ts";
+import { navigates } from "./static-files.ts";
 
 /**
  * A query parameter that selects a part of a page's data. Its values are unpredictable, so a purge cannot enumerate
@@ -66,11 +67,6 @@ const queryOfReferrer = ({ referrer }: Form, stem: string): string | undefined =
 
 /** Whether a page's data is in the page's own folder, or in the page itself as a folder. */
 const isBeside = (stem: string, data: string): boolean => data.startsWith(stem) && !data.includes("/", stem.length + 1);
-
-const navigates = (headers: HeadersList): boolean =>
-  headers.has("sec-fetch-mode")
-    ? headers.get("sec-fetch-mode") === "navigate"
-    : headers.get("accept")?.startsWith("text/html,") === true;
 
 /** A path without its last slash. */
 const stemOf = (path: string): string => path.replace(/\/$/, "");

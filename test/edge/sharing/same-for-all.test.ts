@@ -26,6 +26,17 @@ async function inTurn(world: TwoTiers, ...visitors: Record<string, string>[]) {
   return texts;
 }
 
+test.each([
+  ["a browser's navigation", GUEST, ["/a?id=7", "/a"]],
+  ["a navigation without Sec-Fetch-Mode", { accept: "text/html,*/*;q=0.8" }, ["/a?id=7", "/a"]],
+  ["a script", { accept: "*/*", "sec-fetch-mode": "cors", "sec-fetch-dest": "empty" }, ["/a"]],
+  ["a player", { accept: "*/*", "user-agent": "AppleCoreMedia/1.0.0" }, ["/a"]],
+])("with an ignored parameter, %s is a scout only if it opens a page", async (_, headers, paths) => {
+  const world = siteWith({}, { key: { query: "none" } });
+  for (const _ of [1, 2, 3]) await world.get("/a?id=7", headers);
+  expect(world.seen.map(({ path }) => path)).toEqual(paths);
+});
+
 describe.each([
   {},
   { cookie: "session=ann" },
