@@ -3,5 +3,6 @@
 
 /**
  * Copies a substring, so that V8 can free the longer string that it was cut from. Use it only for text that is stored.
+ * `join` makes a flat string. A copy that is itself a slice would be copied once more when it becomes a map's key.
  */
-export const ownCopy = (text: string): string => ` ${text}`.slice(1);
+export const ownCopy = (text: string): string => [text.slice(0, 1), text.slice(1)].join("");
