@@ -20,3 +20,7 @@ export const isBuildFile = (response: Head): boolean => isScriptOrStyle(response
 /** Whether a prefetch revalidates a build file, so that its retention begins again. Each renewal writes a billed row. */
 export const isDueForRenewal = ({ freshness }: StoredResponse, policy: Policy, now: EpochMillis): boolean =>
   between(freshness.bornAt, now) > Math.min(DAY_MILLIS, RENEWED_SHARE * toMillis(policy.maxRetentionSeconds));
+
+/** Whether a stored response is a build file that a prefetch must have confirmed by the origin. */
+export const needsRenewal = (response: StoredResponse, policy: Policy, now: EpochMillis): boolean =>
+  isBuildFile(response) && isDueForRenewal(response, policy, now);

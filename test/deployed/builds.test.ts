@@ -162,6 +162,33 @@ describe("a deleted script", () => {
     expect(await site.statusOf()).toBe(404);
   });
 
+  describe("that Meridian has compressed", () => {
+    const body = "start();\n".repeat(500);
+
+    test("is not confirmed by the cache itself", async () => {
+      const site = await siteWith({ body });
+      await site.ship();
+      site.files.clear();
+      await site.pass(6 * DAY);
+      const shipped = await site.ship({ urls: [SITE_URL + SCRIPT] });
+      expect(shipped).toEqual({ warm: 0, problems: [expect.stringContaining("no longer has it")] });
+      await site.pass(1.1 * DAY);
+      expect(await site.statusOf()).toBe(404);
+    });
+
+    test("gets no second week in another encoding", async () => {
+      const routes = [{ name: "all", origin: "site", sameForAll: true }];
+      const site = await siteWith({ config: { ...ONE_REGION, routes }, body });
+      await site.ship();
+      site.files.clear();
+      await site.pass(6 * DAY);
+      const statusIn = (encoding) => site.statusOf(SCRIPT, "IAD", { "accept-encoding": encoding });
+      expect([await statusIn("gzip, br"), await statusIn("gzip"), await statusIn("gzip")]).toEqual([200, 200, 200]);
+      await site.pass(1.1 * DAY);
+      expect(await statusIn("gzip")).toBe(404);
+    });
+  });
+
   test("is not revived for a cached page after its retention", async () => {
     const site = await siteWith({ config: { routes: [{ name: "all", origin: "site", ttl: { pageSeconds: 600 } }] } });
     await site.ship();

@@ -1,12 +1,14 @@
 // Builds a response in one encoding from its stored *sibling* in another, such as gzip from br, without contacting the
 // origin. The cache must be able to serve the sibling itself at this moment: the lease is live, and the sibling is
-// fresh and not purged. The new response has the sibling's stamp and age, and must be sent within that lease.
+// fresh and not purged. The new response has the sibling's stamp, age and retention, and must be sent within that
+// lease.
 
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import { once } from "../../body/body-parts.ts";
 import type { Body, ByteSource } from "../../body/source.ts";
 import { ACCEPTED_FORMS, type AcceptedForm, type Encoding } from "../../http/accept-encoding.ts";
+import { needsRenewal } from "../../http/build-file.ts";
 import { decodedHeaders, headersInEncoding, plainMeta } from "../../http/compression.ts";
 import { HeadersList } from "../../http/headers-list.ts";
 import { decideReuse } from "../../http/reuse.ts";
@@ -48,6 +50,8 @@ export function responseFromSibling(ports: SiblingPorts, wanted: EncodingRequest
   // mutant: the-store-as-an-origin
   const sibling = validFor > 0 ? siblingOf(ports, wanted) : undefined;
   if (sibling === undefined) return undefined;
+  // Only the origin can renew a build file.
+  if (wanted.request.context.isPrefetch && needsRenewal(sibling.response, wanted.policy, ports.now())) return undefined;
   // The stored response is unusable if this fill sends a selecting header that the stored fill lacked.
   const { selecting = [], headers: sent } = wanted.request;
   const names = ports.store.varyOf(wanted.key) ?? [];
@@ -56,7 +60,8 @@ export function responseFromSibling(ports: SiblingPorts, wanted: EncodingRequest
   const { headers, freshness } = response;
   const now = ports.now();
   const answered = { outcome: "hit", by: wanted.request.context.tier } as const;
-  const meta = { v: 1, answered, cacheStatus: [], seen, bornAt: freshness.bornAt, validFor, timings: {} } as const;
+  const { bornAt, freshFor } = freshness;
+  const meta = { v: 1, answered, cacheStatus: [], seen, bornAt, freshFor, validFor, timings: {} } as const;
   const synthetic = { kind: "response", madeOf: "stored", requestAt: now, responseAt: now, timings: {}, meta } as const;
   if (evaluateConditions(wanted.request.headers, response) === "not-modified") {
     const confirming = notModifiedHeaders(headers);
