@@ -189,6 +189,19 @@ describe("a deleted script", () => {
     });
   });
 
+  test("in segments outlasts a prefetch", async () => {
+    const config = { routes: [{ name: "all", origin: "site", compress: "off" }] };
+    const site = await siteWith({ config, body: "x".repeat(3_000_000), headers: { "content-length": "3000000" } });
+    await site.ship();
+    site.files.clear();
+    await site.restartAfter(2 * DAY);
+    const shipped = await site.ship({ urls: [SITE_URL + SCRIPT] });
+    expect([await site.statusOf(SCRIPT, "AMS"), await site.statusOf(SCRIPT, "IAD")]).toEqual([200, 200]);
+    expect(shipped).toEqual({ warm: 0, problems: [expect.stringContaining("no longer has it")] });
+    await site.restartAfter(5.1 * DAY);
+    expect(await site.statusOf()).toBe(404);
+  });
+
   test("is not revived for a cached page after its retention", async () => {
     const site = await siteWith({ config: { routes: [{ name: "all", origin: "site", ttl: { pageSeconds: 600 } }] } });
     await site.ship();

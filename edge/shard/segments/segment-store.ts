@@ -23,11 +23,8 @@ export class SegmentStore {
   }
 
   hit(wanted: WantedSegment): SegmentResult | undefined {
-    const { store } = this.#ports;
-    const lookup = this.#lookupOf(wanted);
-    const entry = store.lookUpSegment(lookup);
-    // An earlier write of this segment may have failed.
-    if (entry !== undefined && isForBuild(wanted)) store.persist({ ...lookup, request: wanted.request });
+    const entry = this.#ports.store.lookUpSegment(this.#lookupOf(wanted));
+    if (entry !== undefined && isForBuild(wanted)) this.#keepForBuild(wanted, entry);
     const outcome = { kind: "hit", ttl: millis(Number.POSITIVE_INFINITY) } as const;
     return entry && { kind: "segment", entry, body: bodyOf(entry), outcome };
   }
@@ -50,13 +47,22 @@ export class SegmentStore {
     );
   }
 
-  #lookupOf(wanted: WantedSegment): SegmentLookup {
-    const { id: key, url, target, request, route } = wanted;
+  /**
+   * Renews a segment, which would otherwise expire before its renewed manifest. The origin is not asked: the manifest
+   * alone decides whether the segment is served, and a 404 for a range would invalidate the kept file.
+   */
+  #keepForBuild(wanted: WantedSegment, { response, seen, body }: Entry): void {
+    const { store, now } = this.#ports;
+    const lookup = this.#lookupOf(wanted);
+    const isDue = isDueForRenewal(response, lookup.policy, now());
+    if (isDue && body !== undefined) this.put(wanted, { seen, bornAt: now() }, body);
+    // An earlier write of this segment may have failed.
+    store.persist({ ...lookup, request: wanted.request });
+  }
+
+  #lookupOf({ id: key, url, target, request, route }: WantedSegment): SegmentLookup {
     const policy = policyOf(route, this.#ports.config.maxRetentionSeconds);
-    // Segments expire by themselves, so a renewed manifest alone would not keep a large bundle.
-    const isTooOld = (entry: Entry): boolean =>
-      isForBuild(wanted) ? isDueForRenewal(entry.response, policy, this.#ports.now()) : this.#isTooOld(entry);
-    return { key, url, target, headers: request.headers, policy, isTooOld };
+    return { key, url, target, headers: request.headers, policy, isTooOld: (entry) => this.#isTooOld(entry) };
   }
 
   #isTooOld({ response }: Entry): boolean {
