@@ -4,7 +4,7 @@
 
 import { between, type EpochMillis, toMillis } from "../../config/runtime/units.ts";
 import { isImmutable } from "./immutable.ts";
-import type { Policy, StoredResponse } from "./stored-response.ts";
+import { knownRetention, type Policy, retainedUntil, type StoredResponse } from "./stored-response.ts";
 
 type Head = Pick<StoredResponse, "status" | "headers">;
 
@@ -18,8 +18,11 @@ export const isScriptOrStyle = ({ headers }: Pick<Head, "headers">): boolean =>
 export const isBuildFile = (response: Head): boolean => isScriptOrStyle(response) && isImmutable(response);
 
 /** Whether a prefetch revalidates a build file, so that its retention begins again. Each renewal writes a billed row. */
-export const isDueForRenewal = ({ freshness }: StoredResponse, policy: Policy, now: EpochMillis): boolean =>
-  between(freshness.bornAt, now) > Math.min(DAY_MILLIS, RENEWED_SHARE * toMillis(policy.maxRetentionSeconds));
+export function isDueForRenewal({ freshness }: StoredResponse, policy: Policy, now: EpochMillis): boolean {
+  const retention = toMillis(policy.maxRetentionSeconds);
+  const left = between(now, retainedUntil(freshness.bornAt, knownRetention(freshness), policy));
+  return retention - left > Math.min(DAY_MILLIS, RENEWED_SHARE * retention);
+}
 
 /** Whether a stored response is a build file that a prefetch must have confirmed by the origin. */
 export const needsRenewal = (response: StoredResponse, policy: Policy, now: EpochMillis): boolean =>

@@ -40,9 +40,9 @@ export function bornAtOfResponse(
 export const arrivalOf = ({
   responseAt,
   meta,
-}: Pick<UpstreamResponse, "meta" | "responseAt">): Pick<StoreResponse, "receivedAt" | "upstreamFreshFor"> => ({
+}: Pick<UpstreamResponse, "meta" | "responseAt">): Pick<StoreResponse, "receivedAt" | "upstreamRetainedFor"> => ({
   receivedAt: responseAt,
-  upstreamFreshFor: meta?.freshFor,
+  upstreamRetainedFor: meta?.retainedFor,
 });
 
 /** Wraps `upstream` so that an origin's responses are normalized. */

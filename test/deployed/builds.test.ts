@@ -92,14 +92,17 @@ describe("a warm script", () => {
     expect((await site.get(SCRIPT, { from: "AMS", headers: subresourceHeaders("script") })).text).toHaveLength(bytes);
   });
 
-  test("costs the origin nothing in a second run on the same day", async () => {
-    const site = await siteWith();
-    await site.ship();
-    site.fetched.length = 0;
-    await site.restartAfter(DAY / 2);
-    expect(await site.ship()).toEqual({ warm: 2, problems: [] });
-    expect(site.fetched).toEqual([]);
-  });
+  test.each([{}, { age: "2592000" }])(
+    "with %o costs the origin nothing in a second run on the same day",
+    async (headers) => {
+      const site = await siteWith({ headers });
+      await site.ship();
+      site.fetched.length = 0;
+      await site.restartAfter(DAY / 2);
+      expect(await site.ship()).toEqual({ warm: 2, problems: [] });
+      expect(site.fetched).toEqual([]);
+    },
+  );
 });
 
 describe("after a purge, a script is not warm", () => {
@@ -218,5 +221,30 @@ describe("a deleted script", () => {
     for (let visit = 0; visit < 3; visit++) await site.statusOf(SCRIPT, "IAD", { "user-agent": "Chrome" });
     site.files.clear();
     expect(await site.statusOf(SCRIPT, "IAD", { "user-agent": "Safari" })).toBe(status);
+  });
+});
+
+describe("an expired script from a host that has cached it for a month", () => {
+  async function expiredSite(options) {
+    const headers = { age: "2592000", "cache-control": "max-age=2592600, stale-if-error=86400" };
+    const site = await siteWith({ headers, ...options });
+    await site.prefetch();
+    site.files.clear();
+    await site.restartAfter(DAY / 24);
+    return site;
+  }
+
+  test("is kept for a cached page, until a week after its arrival", async () => {
+    const routes = [{ name: "all", origin: "site", ttl: { pageSeconds: 3 * 86_400 } }];
+    const site = await expiredSite({ config: { routes } });
+    await site.restartAfter(6 * DAY);
+    expect([await site.statusOf(SCRIPT, "AMS"), await site.statusOf(SCRIPT, "IAD")]).toEqual([200, 200]);
+    await site.restartAfter(1.1 * DAY);
+    expect([await site.statusOf(SCRIPT, "AMS"), await site.statusOf(SCRIPT, "IAD")]).toEqual([404, 404]);
+  });
+
+  test("is served in an outage by a region that has copied it from the shield", async () => {
+    const site = await expiredSite({ missing: () => page("down", { "cache-control": "no-store" }, 503) });
+    expect(await site.statusOf()).toBe(200);
   });
 });

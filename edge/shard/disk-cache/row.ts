@@ -137,7 +137,12 @@ export const staysCurrent = (before: StoredResponse, after: StoredResponse): boo
   rulesOf(before) === rulesOf(after) && before.headers.has(DROPPED_AT_HEADER) === after.headers.has(DROPPED_AT_HEADER);
 
 const rulesOf = ({ status, headers, freshness }: StoredResponse): string =>
-  JSON.stringify([{ ...freshness, bornAt: 0 }, headers.get("vary"), tagsOf(headers), isImmutable({ status, headers })]);
+  JSON.stringify([
+    { ...freshness, bornAt: 0, retainedFor: undefined },
+    headers.get("vary"),
+    tagsOf(headers),
+    isImmutable({ status, headers }),
+  ]);
 
 /**
  * Whether a row's entry was stored under the route's present policy, and none of the route's origins has moved since.

@@ -12,7 +12,7 @@ import { needsRenewal } from "../../http/build-file.ts";
 import { decodedHeaders, headersInEncoding, plainMeta } from "../../http/compression.ts";
 import { HeadersList } from "../../http/headers-list.ts";
 import { decideReuse } from "../../http/reuse.ts";
-import type { Policy } from "../../http/stored-response.ts";
+import { knownRetention, type Policy } from "../../http/stored-response.ts";
 import { evaluateConditions, notModifiedHeaders } from "../../http/validate.ts";
 import { variantKey } from "../../http/vary.ts";
 import { mayServe } from "../../sharing/recipient.ts";
@@ -60,8 +60,9 @@ export function responseFromSibling(ports: SiblingPorts, wanted: EncodingRequest
   const { headers, freshness } = response;
   const now = ports.now();
   const answered = { outcome: "hit", by: wanted.request.context.tier } as const;
-  const { bornAt, freshFor } = freshness;
-  const meta = { v: 1, answered, cacheStatus: [], seen, bornAt, freshFor, validFor, timings: {} } as const;
+  const { bornAt } = freshness;
+  const retainedFor = knownRetention(freshness);
+  const meta = { v: 1, answered, cacheStatus: [], seen, bornAt, retainedFor, validFor, timings: {} } as const;
   const synthetic = { kind: "response", madeOf: "stored", requestAt: now, responseAt: now, timings: {}, meta } as const;
   if (evaluateConditions(wanted.request.headers, response) === "not-modified") {
     const confirming = notModifiedHeaders(headers);
