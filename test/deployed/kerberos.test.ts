@@ -1,7 +1,7 @@
 // A Kerberos ticket is refused if it would reach a server that may remember the login by connection, and only then.
 
 import { expect, test } from "vitest";
-import { WholeSite } from "./whole-site.node.ts";
+import { SITE_URL, WholeSite } from "./whole-site.node.ts";
 
 const TICKET = `Negotiate ${btoa("\x60\x82\x02\x00\x06\x06\x2b\x06\x01\x05\x05\x02ticket")}`;
 const REFUSED = { status: 400, tickets: 0 };
@@ -48,4 +48,14 @@ test.each([
   };
   expect([await under(declared, {}), await under({}, declared)]).toEqual([REFUSED, REFUSED]);
   expect(await under(declared, declared)).toEqual({ status: 200, tickets: 1 });
+});
+
+test.each([
+  ["forwards it", undefined, true],
+  ["removes it", { request: { remove: ["Authorization"] } }, false],
+])("explain says whether a ticket is refused by a route that %s", async (_, actions, isRefused) => {
+  const site = await WholeSite.start({ world: "one", config: { routes: [{ name: "all", origin: "site", actions }] } });
+  const query = new URLSearchParams({ url: `${SITE_URL}/a`, fields: `Authorization: ${TICKET}` });
+  const text = await site.until((await site.control(`/v1/explain?${query}`)).text());
+  expect([text.includes("Kerberos may log in"), text.includes('"route":"all"')]).toEqual([isRefused, !isRefused]);
 });
