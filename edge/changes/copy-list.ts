@@ -18,9 +18,9 @@ const CHANGED_URLS = 3_072;
 
 /**
  * How many URLs and cache groups are recalled one by one while it is unknown which have copies. After that, all copies
- * are recalled, because each recall may delay a write.
+ * are recalled, because each recall may delay a write. A form has nine URLs.
  */
-export const NAMED_RECALLS = 16;
+export const NAMED_RECALLS = 48;
 
 /**
  * The changed URLs and groups whose copies must be recalled. `upTo`: the last grant or change that this covers, by

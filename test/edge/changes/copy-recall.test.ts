@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { LISTED_CHANGES } from "../../../control-plane/purge/changes.ts";
+import { dataOfPage } from "../../../control-plane/purge/page-data.ts";
 import { NAMED_RECALLS } from "../../../edge/changes/copy-list.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { EdgeWorld, FRESH } from "../../fixtures/edge-world.ts";
@@ -136,6 +137,16 @@ describe("a change by an unsafe method", () => {
     expect(await world.change()).not.toMatchObject({ leasedFor: 0 });
     await elsewhere(world);
     expect(await world.fetched()).toBe("origin 200 new");
+  });
+
+  test("leaves other copies in use after five forms", async () => {
+    const world = await withCopy();
+    world.copyList.assumeCopies();
+    for (const page of ["/a", "/b", "/c", "/d", "/e"]) {
+      await world.change({ urls: [page, ...dataOfPage(page)].map((path) => `http://site.test${path}`) });
+    }
+    await elsewhere(world);
+    expect(await world.visit()).toBe("edge 200 old");
   });
 
   test("has all copies confirmed, once, after many such changes", async () => {

@@ -175,6 +175,12 @@ describe("a shard", () => {
     expect(await site.read(requestWith({ stored: headersOf(PUBLIC) }))).toBe("us: purged");
   });
 
+  test("reads other URLs from a replica during twenty forms a second", async () => {
+    const site = new Site();
+    site.lag.note(changeOf(...Array.from({ length: 20 * 60 * 9 }, (_, index) => `${URL_A}/${index}`)));
+    expect(await site.read()).toBe("eu: eu");
+  });
+
   test("remembers a change among many others and across a restart, but not for ever", async () => {
     const site = new Site();
     site.lag.note(changeOf(`${URL_A}/other`));
@@ -182,7 +188,7 @@ describe("a shard", () => {
     expect(await site.read()).toBe("eu: eu");
     site.lag.note(changeOf(URL_A));
     expect(await site.read()).toBe("us: changed");
-    site.lag.note(changeOf(...Array.from({ length: 5_000 }, (_, index) => `${URL_A}/${index}`)));
+    site.lag.note(changeOf(...Array.from({ length: 13_000 }, (_, index) => `${URL_A}/${index}`)));
     expect(await site.read()).toBe("us: changed");
     site.lag = site.restarted();
     expect(await site.read()).toBe("us: changed");
