@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { gunzipSync, gzipSync, zstdDecompressSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { WORKER_ADDRESS } from "./fixture/headers.ts";
+import { STRANGER_ADDRESS } from "../../edge/request/forwarded.ts";
 import { addressOf } from "./fixture/places.ts";
 import { CACHEABLE, useSite } from "./fixture/site.node.ts";
 
@@ -176,6 +176,6 @@ describe("CF-Connecting-IP at the origin", () => {
   test("names no visitor for the shared fill that follows a scout", async () => {
     const requests = site.serve("/visitor.css", (_, response) => response.writeHead(200, CACHEABLE).end());
     await site.platform.store("/visitor.css", { from: "apac", headers: { accept: "text/css" } });
-    expect(requests.map((received) => received["cf-connecting-ip"])).toEqual([addressOf("apac"), WORKER_ADDRESS]);
+    expect(requests.map((received) => received["cf-connecting-ip"])).toEqual([addressOf("apac"), STRANGER_ADDRESS]);
   });
 });
