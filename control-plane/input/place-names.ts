@@ -56,7 +56,7 @@ const plain = (name: string): string =>
   name
     .toLowerCase()
     .normalize("NFD")
-    .replace(/[\p{Mark}.'’()]/gu, "")
+    .replace(/[\p{Mark}.'\u2019()]/gu, "")
     .replaceAll("&", " and ")
     .replace(/[\s_-]+/g, " ")
     .trim()
