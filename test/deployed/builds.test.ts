@@ -192,6 +192,18 @@ describe("a deleted script", () => {
     });
   });
 
+  test("in segments is kept, although its host has cached it for a month", async () => {
+    const config = { routes: [{ name: "all", origin: "site", compress: "off" }] };
+    const headers = { "content-length": "3000000", age: "2592000" };
+    const site = await siteWith({ config, body: "x".repeat(3_000_000), headers });
+    expect(await site.ship()).toEqual({ warm: 2, problems: [] });
+    site.files.clear();
+    await site.restartAfter(6 * DAY);
+    expect([await site.statusOf(SCRIPT, "AMS"), await site.statusOf(SCRIPT, "IAD")]).toEqual([200, 200]);
+    await site.restartAfter(1.1 * DAY);
+    expect(await site.statusOf()).toBe(404);
+  });
+
   test("in segments outlasts a prefetch", async () => {
     const config = { routes: [{ name: "all", origin: "site", compress: "off" }] };
     const site = await siteWith({ config, body: "x".repeat(3_000_000), headers: { "content-length": "3000000" } });

@@ -67,7 +67,7 @@ export class LargeObjects {
     this.#bodies.take(wanted, {
       source,
       covered,
-      stamp: { seen: manifest.seen, bornAt: manifest.response.freshness.bornAt },
+      seen: manifest.seen,
     });
   }
 

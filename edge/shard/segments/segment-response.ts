@@ -32,18 +32,8 @@ export type NoSegment =
   | { readonly kind: "absent" }
   | { readonly kind: "failed"; readonly failure: UpstreamFailure };
 
-/** The purges that were known when a fetch began, and the time at which its response had age 0. */
-export interface Stamp {
-  readonly seen: Vector;
-  readonly bornAt: EpochMillis;
-}
-
-/** A segment's entry, without its bytes. */
-export function segmentEntry(
-  { segment, target }: WantedSegment,
-  { seen, bornAt }: Stamp,
-  storedAt: EpochMillis,
-): Entry {
+/** A segment's entry, without its bytes. `seen`: the purges that were known when its fetch began. */
+export function segmentEntry({ segment, target }: WantedSegment, seen: Vector, storedAt: EpochMillis): Entry {
   const { first, last } = rangeOf(segment, segment.index);
   const headers = HeadersList.from([
     ["content-range", `bytes ${first}-${last}/${segment.total}`],
@@ -52,8 +42,9 @@ export function segmentEntry(
   ]);
   const none = millis(0);
   const windows = { freshFor: none, staleWhileRevalidateFor: none, staleIfErrorFor: none };
-  // A segment needs no lifetime, because it is served only while its manifest may be.
-  const freshness = { bornAt, ...windows, mustRevalidate: true, alwaysRevalidate: true };
+  // A segment needs no lifetime, because it is served only while its manifest may be. Its age only limits its
+  // retention, so it ignores the origin's `Age`.
+  const freshness = { bornAt: storedAt, ...windows, mustRevalidate: true, alwaysRevalidate: true };
   const response = { status: 206, headers, freshness };
   const common = { kind: "entry", checkedVersion: -1, uses: 0 } as const;
   return { ...common, response, body: undefined, objectBytes: segment.total, seen, target, storedAt };

@@ -3,12 +3,13 @@
 
 import { between, millis, seconds, toMillis } from "../../../config/runtime/units.ts";
 import { namesScriptOrStyle } from "../../../config/runtime/url/script-names.ts";
+import type { Vector } from "../../../control-plane/purge/vector.ts";
 import { isDueForRenewal } from "../../http/build-file.ts";
 import { policyOf } from "../../http/stored-response.ts";
 import type { Entry } from "../../store/entry.ts";
 import { bodyOf } from "../../store/entry.ts";
 import { rowKeyOfSegment, type SegmentLookup } from "../store/shard-store.ts";
-import { type SegmentResult, type Stamp, segmentEntry } from "./segment-response.ts";
+import { type SegmentResult, segmentEntry } from "./segment-response.ts";
 import type { SegmentPorts, WantedSegment } from "./wanted-segment.ts";
 
 /** Whether a prefetch wants a segment of a build file. A segment has no headers, so its URL shows the type. */
@@ -35,16 +36,12 @@ export class SegmentStore {
   }
 
   /** Stores a segment, unless a purge has invalidated it since its fetch began. */
-  put(wanted: WantedSegment, stamp: Stamp, body: Uint8Array): void {
+  put(wanted: WantedSegment, seen: Vector, body: Uint8Array): void {
     const { store, purgeState, mayStore, now } = this.#ports;
     const { url, tier } = wanted.request.context;
-    if (mayStore?.(url) === false || purgeState.purges.verdict(wanted.target, stamp.seen) === "hard") return;
+    if (mayStore?.(url) === false || purgeState.purges.verdict(wanted.target, seen) === "hard") return;
     const lookup = this.#lookupOf(wanted);
-    store.put(
-      rowKeyOfSegment(lookup),
-      { ...segmentEntry(wanted, stamp, now()), body },
-      { policy: lookup.policy, tier },
-    );
+    store.put(rowKeyOfSegment(lookup), { ...segmentEntry(wanted, seen, now()), body }, { policy: lookup.policy, tier });
   }
 
   /**
@@ -55,7 +52,7 @@ export class SegmentStore {
     const { store, now } = this.#ports;
     const lookup = this.#lookupOf(wanted);
     const isDue = isDueForRenewal(response, lookup.policy, now());
-    if (isDue && body !== undefined) this.put(wanted, { seen, bornAt: now() }, body);
+    if (isDue && body !== undefined) this.put(wanted, seen, body);
     // An earlier write of this segment may have failed.
     store.persist({ ...lookup, request: wanted.request });
   }

@@ -9,6 +9,7 @@ import { hash32 } from "../../../config/runtime/hash.ts";
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { After } from "../../../config/runtime/time/timers.ts";
 import { addMillis, type EpochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import type { Vector } from "../../../control-plane/purge/vector.ts";
 import { BodyBuffer } from "../../body/body-buffer.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import { roomIn } from "../../body/pump.ts";
@@ -22,8 +23,7 @@ import { countOf, coveredBy, mismatchOf, rangeOf, wholeSegmentsIn } from "../../
 import { SEGMENT_FAILURES, segmentOriginFailed } from "../../tier/failures.ts";
 import type { UpstreamFailure, UpstreamRequest } from "../../tier/tier.ts";
 import type { SegmentSet } from "../../tier/wire.ts";
-import { bornAtOfResponse } from "../../upstream/origin-response.ts";
-import { type NoSegment, type SegmentResult, type Stamp, segmentEntry } from "./segment-response.ts";
+import { type NoSegment, type SegmentResult, segmentEntry } from "./segment-response.ts";
 import type { SegmentStore } from "./segment-store.ts";
 import { mayBeStored, type SegmentPorts, type WantedSegment, withIndex } from "./wanted-segment.ts";
 
@@ -48,12 +48,12 @@ const LINGERING_BODIES = 64;
 interface ArrivingBody {
   readonly source: ByteSource;
   readonly covered: ByteRange;
-  readonly stamp: Stamp;
+  readonly seen: Vector;
 }
 
 interface StampedBody {
   readonly body: StreamingBody;
-  readonly stamp: Stamp;
+  readonly seen: Vector;
 }
 
 /** A download in progress at the shield. `last`: the index of its last segment. */
@@ -81,15 +81,15 @@ export class StreamingBodies {
     this.#store = store;
   }
 
-  take(wanted: WantedSegment, { source, covered, stamp }: ArrivingBody): StampedBody {
+  take(wanted: WantedSegment, { source, covered, seen }: ArrivingBody): StampedBody {
     const { after, hold } = this.#ports;
     const body = new StreamingBody(source, wanted.segment, covered, {
       after,
       hold,
       lingerFor: () => this.#lingerFor(wanted),
-      store: (index, bytes) => this.#store.put(withIndex(wanted, index), stamp, bytes),
+      store: (index, bytes) => this.#store.put(withIndex(wanted, index), seen, bytes),
     });
-    const stamped = { body, stamp };
+    const stamped = { body, seen };
     this.#bodies.set(stamped, wanted.setId);
     void body.run().then(() => this.#bodies.delete(stamped));
     return stamped;
@@ -148,7 +148,7 @@ export class StreamingBodies {
   #current({ setId, target }: WantedSegment): readonly StampedBody[] {
     const { purges } = this.#ports.purgeState;
     const own = [...this.#bodies].filter(([, id]) => id === setId).map(([stamped]) => stamped);
-    return own.filter(({ stamp }) => purges.verdict(target, stamp.seen) !== "hard");
+    return own.filter(({ seen }) => purges.verdict(target, seen) !== "hard");
   }
 
   /**
@@ -165,12 +165,12 @@ export class StreamingBodies {
     return nearest && this.#from(nearest, wanted);
   }
 
-  #from({ body, stamp }: StampedBody, wanted: WantedSegment): SegmentResult {
+  #from({ body, seen }: StampedBody, wanted: WantedSegment): SegmentResult {
     const { first, last } = rangeOf(wanted.segment, wanted.segment.index);
     const source = body.segment(wanted.segment.index);
     return {
       kind: "segment",
-      entry: segmentEntry(wanted, stamp, this.#ports.now()),
+      entry: segmentEntry(wanted, seen, this.#ports.now()),
       body: { kind: "stream", length: last - first + 1, open: () => source },
       outcome: { kind: "forwarded", reason: "partial", stored: false },
     };
@@ -186,9 +186,9 @@ export class StreamingBodies {
       if (response.kind === "failure") return failed(response);
       const covered = mayBeStored(wanted, response) ? coveredBy(response, segment) : undefined;
       if (response.body.kind === "stream" && covered !== undefined && covered.first <= first && covered.last >= last) {
-        const stamp = { seen: response.meta?.seen ?? request.vector, bornAt: bornAtOfResponse(response) };
+        const seen = response.meta?.seen ?? request.vector;
         const source = received(response.body, route.origin, this.#ports, "segmentReadBytes");
-        return this.#from(this.take(wanted, { source, covered, stamp }), wanted);
+        return this.#from(this.take(wanted, { source, covered, seen }), wanted);
       }
       discard(response.body);
       if (isOriginError(response.status)) return failed(segmentOriginFailed(response.status));
