@@ -150,6 +150,18 @@ describe("after a purge, a script is not warm", () => {
   });
 });
 
+test.each([503, 429])("a renewal that the origin answers with %i blames no TTL", async (status) => {
+  const site = await siteWith({ config: ONE_REGION, missing: () => new Response("later", { status }) });
+  await site.ship();
+  site.files.clear();
+  await site.restartAfter(2 * DAY);
+  expect(await site.prefetch({ urls: [SITE_URL + SCRIPT] })).toEqual({
+    warm: 0,
+    problems: [`the origin responds with ${status}`],
+  });
+  expect(await site.statusOf()).toBe(200);
+});
+
 describe("a deleted script", () => {
   test.each([
     ["a visitor's request", (site) => site.statusOf()],
