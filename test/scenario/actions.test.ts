@@ -230,9 +230,11 @@ test.each([
   "%s is explained by its request id, although no shard took part",
   async (_, path, from, method, expected) => {
     const { headers } = await cdn.visit(path, from, { method });
+    // An uncached request's query is never stored.
+    const url = expect.stringContaining(path.replace(/\?.*/, "?…"));
     await expect
       .poll(async () => (await cdn.api(`/v1/requests/${headers["meridian-request-id"]}`)).json)
-      .toMatchObject({ method, url: expect.stringContaining(path), responses: [{ tier: "edge", ...expected }] });
+      .toMatchObject({ method, url, responses: [{ tier: "edge", ...expected }] });
   },
 );
 
