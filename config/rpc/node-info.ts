@@ -1,26 +1,24 @@
 // A node's report about itself and its platform, for `GET /v1/diagnosis`. The platform's documentation does not cover
 // all of this, so only a running deployment shows it.
 
-import type { EpochMillis, Millis } from "../runtime/units.ts";
+import * as z from "zod";
+import type { EpochMillis } from "../runtime/units.ts";
 
-export interface NodeInfo {
-  /** The version of the script that the node runs. Only a deployment has versions. */
-  readonly version?: string;
-  /** An id of the node's isolate. Nodes with the same id share memory. */
-  readonly isolate: string;
-  /** The IATA code of the node's data centre; absent if it cannot be determined. */
-  readonly colo?: string;
-  /**
-   * Whether the clock advances during a computation. On the platform, it stands still until the next input or output.
-   */
-  readonly clock: "advances" | "stands";
-  /** Whether the Cache API returns a response that was stored in it. */
-  readonly cacheApi: "works" | "fails";
-  /** Whether the read after an overwrite in the Cache API returns the new response. Absent if that API fails. */
-  readonly cacheOverwrite?: "at-once" | "late";
-  /** How long a fixed computation took, as a measure of the processor's speed. */
-  readonly computationMillis: Millis;
-}
+export const nodeInfoSchema = z.strictObject({
+  version: z.string().optional().meta({ description: "The version of the script that it runs; absent locally" }),
+  isolate: z.string().meta({ description: "Nodes with the same isolate share its memory" }),
+  colo: z.string().optional().meta({ description: "The data centre that it runs in; absent if unknown" }),
+  /** On the platform, the clock stands still until the next input or output. */
+  clock: z.enum(["advances", "stands"]).meta({ description: "What its clock does during a computation" }),
+  cacheApi: z.enum(["works", "fails"]).meta({ description: "Whether it finds what it put into the Cache API" }),
+  cacheOverwrite: z.enum(["at-once", "late"]).optional().meta({
+    description: "When it finds what it has overwritten in the Cache API; absent if that API fails",
+  }),
+  /** A measure of the processor's speed. */
+  computationMillis: z.number().min(0).meta({ description: "How long a fixed computation took" }),
+});
+
+export type NodeInfo = Readonly<z.output<typeof nodeInfoSchema>>;
 
 export interface NodeTime {
   readonly now: EpochMillis;

@@ -3,6 +3,7 @@
 // It would need workerd's types in Node's files, and cannot read a response line by line.
 
 import type { z } from "zod";
+import type { Frozen } from "../../config/runtime/frozen.ts";
 import type { AccessScope } from "../../config/schema/control-access.ts";
 import type { ProblemCode } from "./problems.ts";
 
@@ -63,14 +64,8 @@ export type QueryOf<R extends ApiRoute> = OutputOf<R["query"]>;
 export type ResponseOf<R extends ApiRoute> = JsonOf<R["responses"][keyof R["responses"]]>;
 export type LineOf<R extends ApiRoute> = OutputOf<R["line"]>;
 
-/** A schema's input type for clients, accepting readonly values. */
-type Written<Value> = Value extends readonly (infer Item)[]
-  ? readonly Written<Item>[]
-  : Value extends object
-    ? { readonly [Name in keyof Value]: Written<Value[Name]> }
-    : Value;
 type InputOf<R extends ApiRoute, Part extends "query" | "parameters" | "body"> = R[Part] extends z.ZodType
-  ? { readonly [Name in Part]: Written<z.input<R[Part]>> }
+  ? { readonly [Name in Part]: Frozen<z.input<R[Part]>> }
   : { readonly [Name in Part]?: never };
 
 /** A client's arguments for a call of a route. */

@@ -2,7 +2,8 @@
 // requests from this machine, to distinguish what Cloudflare changes from the origin's own behaviour.
 
 import { LIMITS } from "../../config/limits.ts";
-import { PROBE_REQUESTS, type ProbedReply, type ProbedUrl } from "../../config/rpc/probes.ts";
+import { PROBE_REQUESTS } from "../../config/rpc/probes.ts";
+import type { ProbedReply, ProbedUrl } from "../../config/rpc/probes-schema.ts";
 import { FILL_AGENT } from "../../config/runtime/http/browser-headers.ts";
 import type { Trial } from "../api/observe/diagnosis.ts";
 import { ROUTES } from "../api/routes.ts";

@@ -1,7 +1,8 @@
 // `meridian/test`: the local run inside a team's own tests (docs/reference/cache-tests.md). This file and what it imports run in the
 // test's process. The CDN itself runs in others (launcher-process.node.ts).
 
-import { type Advice, adviceLines } from "../../config/runtime/explain/advice.ts";
+import { adviceLines } from "../../config/runtime/explain/advice.ts";
+import type { Advice } from "../../config/runtime/explain/advice-schema.ts";
 import { explainCause, generalRemedyOf } from "../../config/runtime/explain/causes.ts";
 import { countryPlace } from "../../config/runtime/geo/country-places.ts";
 import { CF_HEADER } from "../../config/runtime/testing/test-run.ts";

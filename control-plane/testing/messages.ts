@@ -1,6 +1,6 @@
 // The messages between a test's process and the launcher that it has started (launcher-process.node.ts, main.node.ts).
 
-import type { Advice } from "../../config/runtime/explain/advice.ts";
+import type { Advice } from "../../config/runtime/explain/advice-schema.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Chain, Outcome } from "../../config/runtime/testing/test-run.ts";
 import type { ConfigInput } from "../../config/schema/schema.ts";

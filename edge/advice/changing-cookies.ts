@@ -2,7 +2,7 @@
 // shared page, the name is cleared, and a rare `plan=pro` may get that page too. Comparisons miss such cases, so one
 // observed difference is enough. This advice costs hits, but prevents wrong pages, so it comes first.
 
-import type { Advice } from "../../config/runtime/explain/advice.ts";
+import type { Advice } from "../../config/runtime/explain/advice-schema.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { anyOf } from "../route/match-route.ts";
 import type { Evidence } from "./evidence.ts";

@@ -6,7 +6,7 @@
 // A route that the advice adds matches only writes, so it does not change what is cached. A site that sends its own
 // purges gets no such advice. The advice promises new pages only for the hosts that a save purges.
 
-import type { Advice, AdviceStep } from "../../config/runtime/explain/advice.ts";
+import type { Advice, AdviceStep } from "../../config/runtime/explain/advice-schema.ts";
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import { partsOfUrl, withTarget } from "../../config/runtime/url/normal-url.ts";
 import { ttlSchema } from "../../config/schema/route-parts.ts";

@@ -5,7 +5,7 @@
 // Invariant: advice, followed as printed, shares nothing more at a private path. If it needs too many exceptions to
 // print, it is dropped.
 
-import type { Advice, AdviceStep } from "../../config/runtime/explain/advice.ts";
+import type { Advice, AdviceStep } from "../../config/runtime/explain/advice-schema.ts";
 import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { hasUnsharedName } from "../http/unshared-paths.ts";

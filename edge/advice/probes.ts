@@ -1,7 +1,7 @@
 // Advice from the requests that `init`, `doctor` and `meridian/test` send themselves. Each probe stands for many
 // visitors of its URL. So advice that helps 3 of 10 probes gains 30 %, and no first request is subtracted.
 
-import type { Advice } from "../../config/runtime/explain/advice.ts";
+import type { Advice } from "../../config/runtime/explain/advice-schema.ts";
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
 import { normalizeUrl, partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";

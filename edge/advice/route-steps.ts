@@ -2,7 +2,7 @@
 // the one that it precedes. Invariant: pasted unchanged, it either has all settings that its paths need, or fails to
 // load.
 
-import type { AdviceStep } from "../../config/runtime/explain/advice.ts";
+import type { AdviceStep } from "../../config/runtime/explain/advice-schema.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { asOwn } from "../../config/schema/site-actions.ts";
 import { inline, writtenMembers, writtenRoute } from "../../config/schema/written-route.ts";

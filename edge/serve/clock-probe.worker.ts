@@ -5,7 +5,7 @@
 // passed. This file only measures, and evaluates nothing.
 
 import { keepBusy } from "../../config/rpc/node-info.worker.ts";
-import type { ProbedClock } from "../../config/rpc/probes.ts";
+import type { ProbedClock } from "../../config/rpc/probes-schema.ts";
 import { NATIVE_TIMERS } from "../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../config/runtime/units.ts";
 

@@ -7,7 +7,7 @@ import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { trialInfo } from "../../config/rpc/node-info.worker.ts";
 import { ownRegion } from "../../config/rpc/nodes.worker.ts";
 import { deployedAs } from "../../config/rpc/own-environment.worker.ts";
-import type { OriginTimes, RegionTimes } from "../../config/rpc/probes.ts";
+import type { OriginTimes, RegionTimes } from "../../config/rpc/probes-schema.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { now } from "../../config/runtime/time/timers.worker.ts";
 import { originBinding } from "../../config/schema/origin-binding.ts";

@@ -1,7 +1,7 @@
 // A shard's part of `meridian explain`: what is stored for a request, and how the request would be served. An
 // inspection fetches nothing, returns no bodies, and affects neither eviction nor what is written to disk.
 
-import type { LearnedTraits, StoredVariant } from "../../config/runtime/explain/explanation.ts";
+import type { LearnedTraits, StoredVariant } from "../../config/runtime/explain/explanation-schema.ts";
 import type { ImageReason } from "../../config/runtime/explain/image-reasons.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { toSeconds } from "../../config/runtime/units.ts";

@@ -6,7 +6,7 @@ import type { ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { brotliDecompressSync } from "node:zlib";
 import { afterEach, expect, test } from "vitest";
-import type { Explanation } from "../../config/runtime/explain/explanation.ts";
+import type { Explanation } from "../../config/runtime/explain/explanation-schema.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { LONG_POLL_MILLIS } from "../../edge/shard/fetch/observations.ts";
 import { closedPort } from "../fixtures/free-ports.node.ts";

@@ -2,7 +2,7 @@
 // test depends on time.
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { LiveRegion } from "../../config/runtime/explain/explanation.ts";
+import type { LiveRegion } from "../../config/runtime/explain/explanation-schema.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { NAVIGATION_LINES } from "../../config/runtime/http/browser-headers.ts";
 import type { TailEvent } from "../../control-plane/api/observe/tail.ts";

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import type { LiveRegion } from "../../config/runtime/explain/explanation.ts";
+import type { LiveRegion } from "../../config/runtime/explain/explanation-schema.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";

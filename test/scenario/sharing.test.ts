@@ -8,7 +8,7 @@ import { createServer, get, type IncomingHttpHeaders, type IncomingMessage } fro
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import type { LiveRegion } from "../../config/runtime/explain/explanation.ts";
+import type { LiveRegion } from "../../config/runtime/explain/explanation-schema.ts";
 import {
   cacheStatusOf,
   HIT,

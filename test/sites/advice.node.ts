@@ -2,7 +2,7 @@
 // steps for the origin are returned as data. A step that this owner cannot carry out fails the test.
 
 import { vi } from "vitest";
-import type { Advice, AdviceStep } from "../../config/runtime/explain/advice.ts";
+import type { Advice, AdviceStep } from "../../config/runtime/explain/advice-schema.ts";
 import type { TopsResponse } from "../../control-plane/api/observe/top.ts";
 import { followed, printed } from "../edge/advice/owner.ts";
 import { type Meridian, meridianWith, settingsOf } from "./meridian.node.ts";

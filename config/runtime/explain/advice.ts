@@ -1,60 +1,9 @@
-// Advice on how to get more cache hits: its types, and its rendering as text. The advisor (edge/advice/advisor.ts)
+// Renders the advice on how to get more cache hits (advice-schema.ts) as text. The advisor (edge/advice/advisor.ts)
 // makes it, and `init`, `doctor`, `top`, `explain`, the dashboard and `meridian/test` show it. Paths and names in it
 // come from clients and origins.
 
 import { someOf } from "../text/wording.ts";
-
-/** One step of the advice: a sentence, followed by lines of configuration or response headers. */
-export interface AdviceStep {
-  readonly text: string;
-  readonly lines: string[];
-}
-
-export interface Advice {
-  /**
-   * `setting`: the steps change the configuration. `origin`: no setting helps, so they change the origin's headers.
-   * `check`: the observations do not show what would help, and the steps find that out.
-   */
-  readonly kind: "setting" | "origin" | "check";
-  readonly route: string;
-  /** Why the requests have missed, in the words of `Cache-Status`. */
-  readonly causes: string[];
-  /** The affected paths, the most requested first. `pathCount` is their total number. */
-  readonly paths: string[];
-  readonly pathCount: number;
-  readonly finding: string;
-  readonly steps: AdviceStep[];
-  /**
-   * The share of all observed requests that would become hits, 0 to 1. If `kind` is `check`, the share that misses for
-   * this reason.
-   */
-  readonly share: number;
-  /** Set if the real gain may be lower than `share`, for example because logged-in visitors were counted as guests. */
-  readonly isUpperBound?: boolean | undefined;
-  /**
-   * Set if the advice stops visitors from wrongly getting the shared page when their cookie should change it. Such
-   * advice gains no hits, and is listed first.
-   */
-  readonly preventsWrongPages?: boolean | undefined;
-  /** Set if the advice is about keeping cached pages up to date after an edit. Such advice gains no hits. */
-  readonly renewsPages?: boolean | undefined;
-  /** The risk of following the advice. */
-  readonly price?: string | undefined;
-  /** In advice on an origin that refuses fills: the headers that visitors sent and fills did not. */
-  readonly withheld?: string[] | undefined;
-}
-
-/** Misses for which no TTL is advised, because caching them might do harm. */
-export interface WithheldAdvice {
-  /** Why no TTL is advised, as a stable code. `text` gives the reason as a clause. */
-  readonly reason: string;
-  readonly text: string;
-  /** The most requested paths. `pathCount` is the total number. */
-  readonly paths: string[];
-  readonly pathCount: number;
-  /** These misses' share of all observed requests, 0 to 1. */
-  readonly share: number;
-}
+import type { Advice, WithheldAdvice } from "./advice-schema.ts";
 
 export const withheldLine = ({ paths, pathCount, share, text }: WithheldAdvice): string =>
   `${someOf(paths.slice(0, HEADING_PATHS), pathCount)} (${Math.round(100 * share)} % of the requests): ${text}`;

@@ -1,7 +1,6 @@
 // Schemas of a region's shards: as a client requests them, and as the API shows them.
 
 import * as z from "zod";
-import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 import { shardsSchema } from "../../../config/schema/shard-weights.ts";
 
 const weights = z.array(z.number());
@@ -20,17 +19,3 @@ export const ringSchema = z
     since: z.iso.datetime().meta({ description: "When the last step of a change was taken" }),
   })
   .meta({ description: "How the region's keys are divided among its shards" });
-
-export const explainedShardSchema = z
-  .strictObject({
-    region: z.enum(REGION_IDS),
-    index: z.int(),
-    ring: z.string(),
-    earlierIndex: z
-      .int()
-      .optional()
-      .meta({ description: "After a change: the shard from which it fetches what it lacks" }),
-  })
-  .meta({
-    description: "Owner of the key in the first region; absent if the edge sends the request straight to the origin",
-  });

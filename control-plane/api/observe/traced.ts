@@ -1,6 +1,7 @@
 // The response of `GET /v1/requests/{id}`: how each tier that took part handled a recent request, and why.
 
 import * as z from "zod";
+import { adviceListSchema } from "../../../config/runtime/explain/advice-schema.ts";
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { PastRequest } from "../../../config/runtime/metrics/past-requests.ts";
@@ -8,7 +9,6 @@ import type { TracedResponse } from "../../../config/runtime/metrics/traced-resp
 import { instant } from "../../../config/runtime/units.ts";
 import type { TokenRecord } from "../../access/access.ts";
 import { EXAMPLES } from "../examples.ts";
-import { adviceListSchema } from "./advice-schema.ts";
 import { shownUrl } from "./shown-url.ts";
 
 /** The tiers, in order from the client to the origin. */

@@ -3,7 +3,7 @@
 
 import { explainCause, generalRemedyOf } from "../../../config/runtime/explain/causes.ts";
 import { errorText } from "../../../config/runtime/explain/errors.ts";
-import type { StoredVariant } from "../../../config/runtime/explain/explanation.ts";
+import type { StoredVariant } from "../../../config/runtime/explain/explanation-schema.ts";
 import type { ApiExplanation } from "./explanation.ts";
 import { failuresOf } from "./site-problem.ts";
 import type { TrafficResponse } from "./traffic.ts";

@@ -2,7 +2,8 @@
 // explanations come from the edge, which computes them with the functions that serve requests. No origin is contacted,
 // and nothing is stored.
 
-import type { Explained, ExplainQuery, Explanation } from "../../../config/runtime/explain/explanation.ts";
+import type { ExplainQuery } from "../../../config/runtime/explain/explanation.ts";
+import type { Explained, Explanation } from "../../../config/runtime/explain/explanation-schema.ts";
 import type { VersionContent, VersionId } from "../../../config/runtime/version.ts";
 import type { Preview } from "./schemas.ts";
 

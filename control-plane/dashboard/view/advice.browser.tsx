@@ -2,13 +2,8 @@
 // shown as text and never as markup.
 
 import { Fragment, type JSX } from "preact";
-import {
-  type Advice,
-  adviceHeading,
-  gainAndRisk,
-  type WithheldAdvice,
-  withheldLine,
-} from "../../../config/runtime/explain/advice.ts";
+import { adviceHeading, gainAndRisk, withheldLine } from "../../../config/runtime/explain/advice.ts";
+import type { Advice, WithheldAdvice } from "../../../config/runtime/explain/advice-schema.ts";
 import { prose } from "./prose.browser.tsx";
 
 export function adviceList(all: readonly Advice[]): JSX.Element {

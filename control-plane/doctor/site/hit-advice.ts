@@ -2,7 +2,7 @@
 // does: whether a body changes by itself, and which header the origin needs. The origin's own responses are used,
 // because a route may change headers.
 
-import type { Advice } from "../../../config/runtime/explain/advice.ts";
+import type { Advice } from "../../../config/runtime/explain/advice-schema.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import { adviseOnProbes, type Probe, type ProbedSite } from "../../../edge/advice/probes.ts";
 import { probeOf } from "../../site/probe.ts";

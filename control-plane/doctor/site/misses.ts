@@ -3,7 +3,8 @@
 // intended. Meridian may blame a cookie for a body that really differs on every request, so the doctor repeats requests
 // to tell the two apart.
 
-import { type Advice, adviceBody, adviceHeading } from "../../../config/runtime/explain/advice.ts";
+import { adviceBody, adviceHeading } from "../../../config/runtime/explain/advice.ts";
+import type { Advice } from "../../../config/runtime/explain/advice-schema.ts";
 import { explainCause, generalRemedyOf, isAdvised } from "../../../config/runtime/explain/causes.ts";
 import { mediaTypeOf, type SeenResponse, variesBy } from "../../site/response.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";

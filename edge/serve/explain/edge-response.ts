@@ -2,7 +2,7 @@
 // response to a preflight. An explanation runs the same code as a request, but is not counted against any client. So it
 // passes rate limits and waiting rooms, which depend on earlier requests.
 
-import type { Explanation } from "../../../config/runtime/explain/explanation.ts";
+import type { Explanation } from "../../../config/runtime/explain/explanation-schema.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { Before, BeforePorts } from "../../action/before.ts";
 import { RateTable } from "../../action/rate-limit.ts";

@@ -2,7 +2,8 @@
 // get. An edge has no address, so no edge is queried. The result follows from the route, and from what the region's
 // shard has stored.
 
-import type { EdgeTier, NotCopied } from "../../../config/runtime/explain/explanation.ts";
+import type { NotCopied } from "../../../config/runtime/explain/explanation.ts";
+import type { EdgeTier } from "../../../config/runtime/explain/explanation-schema.ts";
 import { MiB } from "../../../config/runtime/units.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../limits.ts";
 import type { Admitted } from "../../request/admit.ts";

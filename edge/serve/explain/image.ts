@@ -3,7 +3,7 @@
 // the original itself. Until then, a size is named with its conditions.
 // Nothing is fetched or transformed.
 
-import type { Explanation } from "../../../config/runtime/explain/explanation.ts";
+import type { Explanation } from "../../../config/runtime/explain/explanation-schema.ts";
 import { IMAGE_REASONS, type ImageReason } from "../../../config/runtime/explain/image-reasons.ts";
 import { EDGE_LIMITS } from "../../limits.ts";
 import type { ImageChoice } from "../../request/admit.ts";

@@ -2,7 +2,7 @@
 // stored.
 
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
-import type { Explanation, LiveRegion, StoredVariant } from "../../../config/runtime/explain/explanation.ts";
+import type { Explanation, LiveRegion, StoredVariant } from "../../../config/runtime/explain/explanation-schema.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { Inspection } from "../../shard/inspect.ts";
 

@@ -2,7 +2,7 @@
 // real rules (upstream/replicas.ts), but is not sent. Rules that depend on the replica's response can only be
 // mentioned.
 
-import type { ReplicaChoice } from "../../../config/runtime/explain/explanation.ts";
+import type { ReplicaChoice } from "../../../config/runtime/explain/explanation-schema.ts";
 import type { Coordinates } from "../../../config/runtime/geo/regions.ts";
 import { millis } from "../../../config/runtime/units.ts";
 import type { PrimaryReason } from "../../http/cache-status.ts";

@@ -6,7 +6,7 @@ import { LIMITS } from "../../../config/limits.ts";
 import { NODE_URL } from "../../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { nodesOf } from "../../../config/rpc/nodes.worker.ts";
-import type { LiveRegion } from "../../../config/runtime/explain/explanation.ts";
+import type { LiveRegion } from "../../../config/runtime/explain/explanation-schema.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { after, within } from "../../../config/runtime/time/timers.worker.ts";
 import { millis } from "../../../config/runtime/units.ts";

@@ -1,7 +1,7 @@
 // A small site that gets few hits by default, with all that advice could break: members, a preference, a form with a token,
 // notes that guests edit, an editor, carts, and a cache like nginx in front of it. No path has an English name that the advisor knows.
 
-import type { Advice } from "../../../config/runtime/explain/advice.ts";
+import type { Advice } from "../../../config/runtime/explain/advice-schema.ts";
 import type { Said, Seen } from "../../fixtures/two-tiers.ts";
 import type { Chance } from "../../sim/chance.ts";
 

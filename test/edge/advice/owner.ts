@@ -1,6 +1,7 @@
 // A site's owner, who reads the advice on what the edges have counted, and follows it as it is printed.
 
-import { type Advice, adviceLines } from "../../../config/runtime/explain/advice.ts";
+import { adviceLines } from "../../../config/runtime/explain/advice.ts";
+import type { Advice } from "../../../config/runtime/explain/advice-schema.ts";
 import { mergeTops, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import { trafficEvidence } from "../../../control-plane/api/observe/traffic-evidence.ts";
 import { advise } from "../../../edge/advice/advisor.ts";

@@ -3,7 +3,7 @@
 
 import { DurableObject } from "cloudflare:workers";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
-import type { Explanation } from "../../../config/runtime/explain/explanation.ts";
+import type { Explanation } from "../../../config/runtime/explain/explanation-schema.ts";
 import { API_LIMITS } from "../../../control-plane/api/limits.ts";
 import { controlFetch, loadedWhenCreated, loadMeter } from "../../../control-plane/worker.ts";
 import { liftTimeouts } from "../../../edge/local/lift-timeouts.ts";

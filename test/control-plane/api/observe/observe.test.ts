@@ -1,7 +1,7 @@
 // Monitoring over the API: regions, statistics, explanations and metrics from hubs and meters.
 
 import { expect, test } from "vitest";
-import type { Explanation } from "../../../../config/runtime/explain/explanation.ts";
+import type { Explanation } from "../../../../config/runtime/explain/explanation-schema.ts";
 import { kilometres, millis } from "../../../../config/runtime/units.ts";
 import { Deployment } from "../deployment.ts";
 

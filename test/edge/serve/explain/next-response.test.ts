@@ -1,7 +1,7 @@
 // The sentence about the next request, for every result of a lookup.
 
 import { expect, test } from "vitest";
-import type { StoredVariant } from "../../../../config/runtime/explain/explanation.ts";
+import type { StoredVariant } from "../../../../config/runtime/explain/explanation-schema.ts";
 import { nextResponse } from "../../../../edge/serve/explain/next-response.ts";
 import type { Inspection, Lookup } from "../../../../edge/shard/inspect.ts";
 

@@ -1,5 +1,4 @@
-// Schemas of the advice on how to get more cache hits. config/runtime/explain/advice.ts has the matching type and
-// texts.
+// The schemas and types of the advice on how to get more cache hits. advice.ts renders it as text.
 
 import * as z from "zod";
 
@@ -11,6 +10,7 @@ const adviceSchema = z.strictObject({
       "setting: change the configuration; origin: no setting helps, so change the origin's headers; check: find out more first",
   }),
   route: z.string(),
+  /** In the words of `Cache-Status`. */
   causes: texts.meta({ description: "Why the requests have missed" }),
   paths: texts.meta({ description: "The paths that it is about, the most requested first" }),
   pathCount: z.int().min(1),
@@ -25,6 +25,7 @@ const adviceSchema = z.strictObject({
     .boolean()
     .optional()
     .meta({ description: "The share may be lower, for example because members have been counted as guests" }),
+  /** The advice stops visitors from wrongly getting the shared page when their cookie should change it. */
   preventsWrongPages: z.boolean().optional().meta({ description: "It wins no hits, and comes first" }),
   renewsPages: z.boolean().optional().meta({ description: "It wins no hits, but makes pages new after an edit" }),
   price: z.string().optional().meta({ description: "What you accept by following it" }),
@@ -50,3 +51,9 @@ export const adviceListSchema = z.array(adviceSchema).optional().meta({
   description:
     "Changes that would give hits, tried on the misses of the last ten to twenty minutes. Absent if there are none, and for a token that is limited to hosts",
 });
+
+export type Advice = Readonly<z.output<typeof adviceSchema>>;
+/** One step of the advice: a sentence, followed by lines of configuration or response headers. */
+export type AdviceStep = Readonly<Advice["steps"][number]>;
+/** Misses for which no TTL is advised, because caching them might do harm. `text` gives the reason as a clause. */
+export type WithheldAdvice = Readonly<NonNullable<z.output<typeof withheldListSchema>>[number]>;
