@@ -39,19 +39,18 @@ export interface PeerSelf {
 }
 
 function importKey(secret: string): Promise<CryptoKey> {
-  let key = keys.get(secret);
-  if (key === undefined) {
-    const usages = ["sign", "verify"];
-    key = crypto.subtle.importKey("raw", encoder.encode(secret), { name: "HMAC", hash: "SHA-256" }, false, usages);
-    keys.set(secret, key);
-  }
-  return key;
+  return keys.getOrInsertComputed(secret, () =>
+    crypto.subtle.importKey("raw", encoder.encode(secret), { name: "HMAC", hash: "SHA-256" }, false, [
+      "sign",
+      "verify",
+    ]),
+  );
 }
 
 function fromBase64url(text: string): Uint8Array | undefined {
   // No base64 text has a length of 4n + 1 (RFC 4648 section 4).
   if (!/^[\w-]+$/.test(text) || text.length % 4 === 1) return undefined;
-  return Uint8Array.from(atob(text.replaceAll("-", "+").replaceAll("_", "/")), (character) => character.charCodeAt(0));
+  return Uint8Array.fromBase64(text, { alphabet: "base64url" });
 }
 
 /** Headers that the transport may change on the way, so they cannot be signed; none of them is ever trusted. */

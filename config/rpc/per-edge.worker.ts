@@ -13,8 +13,6 @@ export function perEdge<Value extends object>(make: (env: Environment) => Value)
       own ??= make(env);
       return own;
     }
-    const value = emulated.get(env) ?? make(env);
-    emulated.set(env, value);
-    return value;
+    return emulated.getOrInsertComputed(env, make);
   };
 }

@@ -6,12 +6,8 @@ export async function sha256(text: string): Promise<string> {
 }
 
 /** Encodes bytes as lower-case hexadecimal. */
-export const hex = (data: ArrayBuffer): string =>
-  Array.from(new Uint8Array(data), (byte) => byte.toString(16).padStart(2, "0")).join("");
+export const hex = (data: ArrayBuffer): string => new Uint8Array(data).toHex();
 
 /** Encodes bytes as base64url without padding (RFC 4648 section 5). */
 export const base64url = (data: ArrayBuffer | Uint8Array): string =>
-  btoa(String.fromCharCode(...new Uint8Array(data)))
-    .replaceAll("+", "-")
-    .replaceAll("/", "_")
-    .replaceAll("=", "");
+  new Uint8Array(data).toBase64({ alphabet: "base64url", omitPadding: true });

@@ -43,12 +43,3 @@ export function memoizedFor<Of extends object, Result extends NonNullable<unknow
     return result;
   };
 }
-
-/** The map's value for `key`. If it has none, `make` creates one, which the map keeps. */
-export function remembered<Key, Value>(map: Map<Key, Value>, key: Key, make: () => NoInfer<Value>): Value {
-  const known = map.get(key);
-  if (known !== undefined) return known;
-  const value = make();
-  map.set(key, value);
-  return value;
-}

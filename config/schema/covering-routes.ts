@@ -2,7 +2,6 @@
 // hosts, so a later route is compared only with those that cover its first path or host. It finds only definite cases,
 // one earlier route at a time: two that together cover a third are not detected.
 
-import { remembered } from "../runtime/memoized.ts";
 import { allCovered, methodsCovered, PatternIndex } from "./covering.ts";
 import type { Route } from "./schema.ts";
 
@@ -15,7 +14,7 @@ class Positions {
 
   add(patterns: readonly string[], position: number): void {
     for (const pattern of patterns) {
-      const list = remembered(this.#lists, pattern, (): number[] => []);
+      const list = this.#lists.getOrInsertComputed(pattern, (): number[] => []);
       list.push(position);
       this.#index.add(pattern, list);
     }

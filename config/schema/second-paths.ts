@@ -2,7 +2,7 @@
 // of `/admin/*` are also at `/en/admin/*`. Only folders and exact paths are followed: text after a target's `*`, as in
 // `/*.html`, is ignored.
 
-import { memoizedFor, remembered } from "../runtime/memoized.ts";
+import { memoizedFor } from "../runtime/memoized.ts";
 import { normalizePart } from "../runtime/url/normal-url.ts";
 import { allCovered, patternCovers } from "./covering.ts";
 import { pathsOf } from "./route-order.ts";
@@ -53,7 +53,7 @@ const foundFor = memoizedFor((_: Route): Map<Rewrites, readonly string[]> => new
 
 /** The paths outside `owner` that lead to its pages, for a route with the same origin and these `rules`. */
 export const secondPaths = (owner: Route, rules: Rewrites): readonly string[] =>
-  remembered(foundFor(owner), rules, () => {
+  foundFor(owner).getOrInsertComputed(rules, () => {
     const paths = new Set(originPathsOf(owner).flatMap((path) => clientPathsFor(path, rules)));
     return [...paths].filter((path) => !allCovered(pathsOf(owner), [path]));
   });

@@ -2,7 +2,6 @@
 // cached `forward: "key"` route an action may add only a constant or a part of the key to the origin's request. Each
 // error is reported once, where its action is written.
 
-import { remembered } from "../runtime/memoized.ts";
 import { KiB } from "../runtime/units.ts";
 import type { Actions } from "./action-schema.ts";
 import { originGroup } from "./origin-group.ts";
@@ -35,7 +34,7 @@ export function checkActions(config: Config, report: Report): void {
     checkHeaders(own, route, config, inRoute);
     checkBoth(site, own, route, inRoute);
     checkHeaders(site, route, config, (...problem) =>
-      remembered(problemsOfSite, JSON.stringify(problem), () => []).push(route.name),
+      problemsOfSite.getOrInsertComputed(JSON.stringify(problem), () => []).push(route.name),
     );
   }
   for (const [problem, names] of problemsOfSite) {

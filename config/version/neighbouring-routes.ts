@@ -2,7 +2,6 @@
 // would take most of a second for 256 routes, and a hub grants no lease meanwhile. Each pattern is reduced to a stem, and
 // two patterns can only overlap if one stem begins with the other. Invariant: no such route is left out.
 
-import { remembered } from "../runtime/memoized.ts";
 import type { Route } from "../schema/schema.ts";
 import { foldedPathsOf } from "./folded-patterns.ts";
 
@@ -37,7 +36,8 @@ const hostStemsOf = ({ match: { hosts = ["*"] } }: Route): string[] =>
 /** For each route, the groups whose stem begins with one of its own, or is the beginning of one. */
 function relatedGroups(routes: readonly Route[], stemsOf: (route: Route) => string[]): Map<Route, Set<Group>> {
   const groups = new Map<string, Set<Route>>();
-  for (const route of routes) for (const stem of stemsOf(route)) remembered(groups, stem, () => new Set()).add(route);
+  for (const route of routes)
+    for (const stem of stemsOf(route)) groups.getOrInsertComputed(stem, () => new Set()).add(route);
   const related = new Map(routes.map((route) => [route, new Set<Group>()]));
   const relate = (group: Group, to: Group): void => {
     for (const route of group) related.get(route)?.add(to);

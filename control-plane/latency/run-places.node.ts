@@ -1,7 +1,6 @@
 // Where a measurement's clients and its origin are, according to the local run and the control API.
 
 import { isRegionId, REGION_IDS, REGIONS } from "../../config/runtime/geo/regions.ts";
-import { remembered } from "../../config/runtime/memoized.ts";
 import { isLoopback } from "../../config/runtime/url/loopback.ts";
 import type { ApiExplanation } from "../api/observe/explanation.ts";
 import { ROUTES } from "../api/routes.ts";
@@ -60,7 +59,7 @@ export function originsOfFiles(
   const explained = new Map<string, Promise<ExplainedPlace[]>>();
   return async (path, place) => {
     const explain = () => explainPlaces(places.slice(0, 1), `${new URL(site).origin}${path}`, client, "local-run");
-    const served = (await remembered(explained, path, explain))[0]?.served;
+    const served = (await explained.getOrInsertComputed(path, explain))[0]?.served;
     const isElsewhere = served !== undefined && served.origin.name !== places[0]?.origin?.name;
     const name = isElsewhere ? served.origin.name : place.origin?.name;
     return name === undefined ? undefined : { name, path: served?.originPath };

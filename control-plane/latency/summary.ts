@@ -1,7 +1,6 @@
 // Aggregates observations into a report. It keeps every time, since a comparison with another run needs them.
 // `notes.ts` interprets the numbers.
 
-import { remembered } from "../../config/runtime/memoized.ts";
 import type { HitSource } from "../../config/runtime/metrics/hit-source.ts";
 import type { PlanLimit } from "../../config/runtime/platform/plan-limits.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
@@ -91,7 +90,7 @@ export class Collector {
     if (result.kind === "viewed") {
       counters.times.push(rounded(result.took));
       counters.files ??= new Map();
-      for (const { name, took } of result.files) remembered(counters.files, name, () => []).push(rounded(took));
+      for (const { name, took } of result.files) counters.files.getOrInsertComputed(name, () => []).push(rounded(took));
       for (const { observation } of [result.page, ...result.files]) countResponse(counters, observation);
       return;
     }
@@ -100,7 +99,7 @@ export class Collector {
     if (result.timeToLastByte !== undefined) counters.lastByte.push(rounded(result.timeToLastByte));
     countResponse(counters, observation);
     for (const [tier, milliseconds] of Object.entries(observation.timings)) {
-      const times = remembered(counters.timings, tier, () => []);
+      const times = counters.timings.getOrInsertComputed(tier, () => []);
       times.push(millis(milliseconds));
     }
   }
@@ -131,7 +130,7 @@ export class Collector {
 
   #countersOf(place: number, kind: ProbeKind): LatencyCounters {
     const key = `${place} ${kind}`;
-    return remembered(this.#counters, key, () => ({
+    return this.#counters.getOrInsertComputed(key, () => ({
       errors: 0,
       times: [],
       lastByte: [],

@@ -4,7 +4,6 @@
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { shortHash } from "../../config/runtime/hash.ts";
-import { remembered } from "../../config/runtime/memoized.ts";
 import {
   PAST_KINDS,
   PAST_MILLIS,
@@ -37,7 +36,7 @@ export class PastRequests {
   }
 
   add(request: PastRequest): void {
-    remembered(this.#unwritten, minuteOf(request.at), () => new RequestSample()).add(request);
+    this.#unwritten.getOrInsertComputed(minuteOf(request.at), () => new RequestSample()).add(request);
   }
 
   get hasUnwritten(): boolean {

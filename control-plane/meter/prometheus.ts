@@ -2,7 +2,6 @@
 // series of each region. It only formats. https://prometheus.io/docs/instrumenting/exposition_formats/
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
-import { remembered } from "../../config/runtime/memoized.ts";
 import {
   type Distribution,
   type Measurements,
@@ -34,7 +33,7 @@ export interface RegionMetrics {
  */
 export function expose(regions: readonly RegionMetrics[]): string {
   const families = new Map<MetricName, string[]>();
-  const linesOf = (name: MetricName): string[] => remembered(families, name, () => []);
+  const linesOf = (name: MetricName): string[] => families.getOrInsertComputed(name, () => []);
   for (const { region, totals, scraped } of regions) {
     for (const [name, value] of Object.entries(scraped) as [ScrapedName, number][]) {
       linesOf(name).push(line(name, { region }, value));

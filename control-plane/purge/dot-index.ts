@@ -2,7 +2,6 @@
 // need that hundreds of times a second. It lists each hub's dots in order, each with its scope. A scope that is purged
 // again leaves its earlier dot behind, so callers check the scope's current state, and rebuild after `clear`.
 
-import { remembered } from "../../config/runtime/memoized.ts";
 import type { HubId, Vector } from "./vector.ts";
 
 interface Listed {
@@ -61,7 +60,7 @@ export class DotIndex {
   }
 
   #listOf(hub: HubId): HubList {
-    return remembered(this.#byHub, hub, () => ({ dots: [], isSorted: true }));
+    return this.#byHub.getOrInsertComputed(hub, () => ({ dots: [], isSorted: true }));
   }
 }
 

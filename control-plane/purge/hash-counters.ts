@@ -2,15 +2,10 @@
 // that, and a hub would have to fill it at every start. This is one sorted array, which is stored and sent as it is:
 // in base64, and little-endian like every machine that runs workerd.
 
-declare const atob: (text: string) => string;
-declare const btoa: (binary: string) => string;
-
 /** The size of one hash with its counter. */
 export const HASH_BYTES = 8;
 /** The greatest counter that fits. */
 export const MAX_COUNTER = 2 ** 32 - 1;
-/** The bytes encoded in one step: few enough to pass as arguments, and a multiple of three to avoid base64 padding. */
-const ENCODED_AT_ONCE = 3 * 4_096;
 
 export class HashCounters {
   static readonly EMPTY: HashCounters = new HashCounters(new Uint32Array());
@@ -28,19 +23,11 @@ export class HashCounters {
   }
 
   static decode(text: string): HashCounters {
-    const binary = atob(text);
-    const bytes = new Uint8Array(binary.length);
-    for (let at = 0; at < bytes.length; at++) bytes[at] = binary.charCodeAt(at);
-    return new HashCounters(new Uint32Array(bytes.buffer));
+    return new HashCounters(new Uint32Array(Uint8Array.fromBase64(text).buffer));
   }
 
   encode(): string {
-    const bytes = new Uint8Array(this.#pairs.buffer);
-    let text = "";
-    for (let at = 0; at < bytes.length; at += ENCODED_AT_ONCE) {
-      text += btoa(Reflect.apply(String.fromCharCode, undefined, bytes.subarray(at, at + ENCODED_AT_ONCE)));
-    }
-    return text;
+    return new Uint8Array(this.#pairs.buffer).toBase64();
   }
 
   get size(): number {

@@ -55,10 +55,7 @@ const messageOf = (error: unknown): string => (error instanceof Error ? error.me
 export async function startRelay(options: RelayOptions): Promise<RunningRelay> {
   const { log } = options;
   // Requests wait during the check of the token. They would be lost if the socket were opened only after it.
-  let open: (relay: Relay) => void = () => undefined;
-  const opened = new Promise<Relay>((resolve) => {
-    open = resolve;
-  });
+  const { promise: opened, resolve: open } = Promise.withResolvers<Relay>();
   const onError = (error: Error): void =>
     void opened.then((relay) => relay.note({ kind: "refused", text: `A connection: ${error.message}` }));
   const respond = async (received: Received): Promise<RelayResponse> => (await opened).respond(received);

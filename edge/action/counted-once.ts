@@ -33,7 +33,5 @@ export function countedOnce(ports: BeforePorts): BeforePorts {
 }
 
 function once<Result>(results: Map<string, Result>, name: string, act: () => Result): Result {
-  const result = results.get(name) ?? act();
-  results.set(name, result);
-  return result;
+  return results.getOrInsertComputed(name, () => act());
 }

@@ -37,8 +37,7 @@ export class RenditionWaits {
   ): Promise<TierResponse | undefined> {
     const { now, after } = this.#clock;
     const isFirst = !this.#dueAt.has(key);
-    const dueAt = this.#dueAt.get(key) ?? now() + IMAGE_LIMITS.renditionTimeoutMillis;
-    this.#dueAt.set(key, dueAt);
+    const dueAt = this.#dueAt.getOrInsertComputed(key, () => now() + IMAGE_LIMITS.renditionTimeoutMillis);
     const signal = new Cancellation();
     const pending = respond(signal).finally(() => isFirst && this.#dueAt.delete(key));
     const response = await waitFor(pending, millis(Math.max(0, dueAt - now())), after);

@@ -12,7 +12,6 @@ import { pushCounters } from "../../config/rpc/meter-push.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import { collectMillis, quietMillis } from "../../config/rpc/push-rate.worker.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
-import { remembered } from "../../config/runtime/memoized.ts";
 import {
   Counters,
   type MeterAcknowledgement,
@@ -61,7 +60,7 @@ interface EdgeCounts {
 
 const edges = new Map<RegionId, EdgeCounts>();
 const edgeCounts = (region: RegionId): EdgeCounts =>
-  remembered(edges, region, () => {
+  edges.getOrInsertComputed(region, () => {
     const counters = newCounters(region);
     return { counters, requests: new RequestSums(counters), sentAt: 0, waitsSince: 0 };
   });
@@ -139,7 +138,8 @@ const shards = new Map<RegionId, Counters>();
 const collectedAt = new Map<RegionId, number>();
 
 /** The counters of this isolate's shards of `region`. */
-export const shardCounters = (region: RegionId): Counters => remembered(shards, region, () => newCounters(region));
+export const shardCounters = (region: RegionId): Counters =>
+  shards.getOrInsertComputed(region, () => newCounters(region));
 
 export function countComparison(region: RegionId, comparison: CookieComparison): void {
   addComparison(shardCounters(region).tops, comparison);

@@ -2,7 +2,6 @@
 // Invariant: the result has every route that matches, in the configuration's order. It may have others too, so the
 // caller still tests each. A visitor's route is chosen without this index (match-route.ts).
 
-import { remembered } from "../../config/runtime/memoized.ts";
 import { PatternIndex } from "../../config/schema/covering.ts";
 import { type CompiledRoute, hostOf, hostPatternsOf } from "./match-route.ts";
 
@@ -28,7 +27,7 @@ export function routeIndex<Candidate extends CompiledRoute>(
 function positionsByPattern(lists: readonly (readonly string[] | undefined)[]): PatternIndex<readonly number[]> {
   const positions = new Map<string, number[]>();
   for (const [position, patterns = ["*"]] of lists.entries()) {
-    for (const pattern of new Set(patterns)) remembered(positions, pattern, () => []).push(position);
+    for (const pattern of new Set(patterns)) positions.getOrInsertComputed(pattern, () => []).push(position);
   }
   const index = new PatternIndex<readonly number[]>();
   for (const [pattern, owners] of positions) index.add(pattern, owners);

@@ -121,8 +121,6 @@ export class SheddingByNode {
   readonly #nodes = new Map<string, Shedding>();
 
   of(node: string): Shedding {
-    const shedding = this.#nodes.get(node) ?? new Shedding();
-    this.#nodes.set(node, shedding);
-    return shedding;
+    return this.#nodes.getOrInsertComputed(node, () => new Shedding());
   }
 }

@@ -16,9 +16,8 @@ export class RequestLog {
 
   count(target: string, method: string): void {
     const key = this.#counts.has(target) || this.#counts.size < MAX_TARGETS ? target : "(other paths)";
-    const methods = this.#counts.get(key) ?? new Map<string, number>();
+    const methods = this.#counts.getOrInsert(key, new Map<string, number>());
     methods.set(method, (methods.get(method) ?? 0) + 1);
-    this.#counts.set(key, methods);
   }
 
   /**

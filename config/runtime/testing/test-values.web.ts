@@ -11,21 +11,11 @@ export const CHAIN: unique symbol = Symbol("chain");
 
 const tagOf = (value: unknown): string => Object.prototype.toString.call(value).slice("[object ".length, -1);
 
-/** The bytes for each call of `String.fromCharCode`, because a call's number of arguments is limited. */
-const PIECE_BYTES = 8_192;
-
-/** A body's bytes, as one character each. */
+/** A body's bytes, in base64. */
 async function textOf(body: unknown): Promise<string | null> {
   if (body === null) return null;
-  const bytes = new Uint8Array(await new Response(body as Blob).arrayBuffer());
-  let text = "";
-  for (let at = 0; at < bytes.length; at += PIECE_BYTES)
-    text += String.fromCharCode(...bytes.subarray(at, at + PIECE_BYTES));
-  return text;
+  return new Uint8Array(await new Response(body as Blob).arrayBuffer()).toBase64();
 }
-
-const bytesOf = (text: string): Uint8Array<ArrayBuffer> =>
-  new Uint8Array(text.length).map((_, at) => text.charCodeAt(at));
 
 export async function pack(value: unknown): Promise<Packed> {
   if (value === undefined) return ["undefined"];
@@ -80,7 +70,7 @@ export function unpack(packed: Packed, follow?: (chain: Chain) => unknown): unkn
   if (packed === null || typeof packed !== "object") return packed;
   const [kind, ...parts] = packed;
   const [text, init, url] = parts as [string, object, string];
-  const body = (): Uint8Array<ArrayBuffer> | null => (text === null ? null : bytesOf(text));
+  const body = (): Uint8Array<ArrayBuffer> | null => (text === null ? null : Uint8Array.fromBase64(text));
   const members = (): [string, string][] => parts.map((part) => unpack(part as Packed, follow) as [string, string]);
   const makers: Readonly<Record<string, () => unknown>> = {
     undefined: () => undefined,

@@ -2,7 +2,6 @@
 // them. It reports only definite cases. Several routes often share one `actions` object, so a redirect or a rewrite
 // gets a warning only if it applies on none of them. A whole route that is hidden is an error (validate-routes.ts).
 
-import { remembered } from "../../runtime/memoized.ts";
 import { normalizePart } from "../../runtime/url/normal-url.ts";
 import { isSpared, sparedBy } from "../../runtime/url/spared-paths.ts";
 import type { Actions } from "../action-schema.ts";
@@ -33,7 +32,9 @@ export function checkReach(config: Config, report: Report): void {
       const earlier = taken.covering(normalizePart(path));
       if (earlier === undefined) continue;
       const detail = `${inline(path)} never gets here, because the earlier route ${earlier} matches it`;
-      const remedy = remembered(remedies, earlier, () => remedyFor(route, earlier, config.routes.slice(0, position)));
+      const remedy = remedies.getOrInsertComputed(earlier, () =>
+        remedyFor(route, earlier, config.routes.slice(0, position)),
+      );
       report(`${detail}; ${remedy}`, "routes", position, "match", "paths", index);
     }
     checkAliasedHosts(route, config, below(report, "routes", position, "match", "hosts"));

@@ -41,7 +41,7 @@ async function withPolicy(html: string): Promise<{ readonly html: string; readon
 
 async function digest(text: string): Promise<string> {
   const hash = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text));
-  return btoa(String.fromCharCode(...new Uint8Array(hash)));
+  return new Uint8Array(hash).toBase64();
 }
 
 // GET /v1/openapi.json and GET /reference: the description of the API, for programs and for people. Both are made from

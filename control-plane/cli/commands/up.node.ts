@@ -185,17 +185,16 @@ function fail(code: 1 | 2, ...lines: readonly string[]): void {
  * takes long, the process still exits in time, and its exit stops the regions.
  */
 function untilStopped(): { readonly wanted: Promise<void> } {
-  const state = { isWanted: false, wanted: Promise.resolve() };
-  state.wanted = new Promise((resolve) => {
-    const stop = (): void => {
-      if (state.isWanted) process.exit(1);
-      state.isWanted = true;
-      setTimeout(() => process.exit(0), LIMITS.stopMillis + 500).unref();
-      resolve();
-    };
-    process.on("SIGINT", stop).on("SIGTERM", stop).on("SIGHUP", stop);
-  });
-  return state;
+  const { promise: wanted, resolve } = Promise.withResolvers<void>();
+  let isWanted = false;
+  const stop = (): void => {
+    if (isWanted) process.exit(1);
+    isWanted = true;
+    setTimeout(() => process.exit(0), LIMITS.stopMillis + 500).unref();
+    resolve();
+  };
+  process.on("SIGINT", stop).on("SIGTERM", stop).on("SIGHUP", stop);
+  return { wanted };
 }
 
 interface ChosenRegions {

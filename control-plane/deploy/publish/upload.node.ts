@@ -2,7 +2,7 @@
 // messages. New secrets are uploaded with the code, so a refused upload leaves none behind. They are on disk only while
 // wrangler runs, in a folder that only the user can read.
 
-import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdirSync, mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import * as z from "zod";
@@ -28,22 +28,18 @@ export async function upload(
   secrets: Readonly<Record<string, string>>,
   file?: string,
 ): Promise<UploadResult> {
-  const folder = mkdtempSync(join(tmpdir(), "meridian-deploy-"));
-  const [secretsFile, outputFile] = [join(folder, "secrets.json"), join(folder, "output.json")];
-  try {
-    const more = Object.keys(secrets).length === 0 ? [] : ["--secrets-file", secretsFile];
-    writeFileSync(secretsFile, JSON.stringify(secrets), { mode: 0o600 });
-    const variables = { CLOUDFLARE_ACCOUNT_ID: accountId, WRANGLER_OUTPUT_FILE_PATH: outputFile };
-    const { code } = await runWrangler(["deploy", ...words, ...more], "show", variables, file);
-    const output = existsSync(outputFile) ? readTextLeniently(outputFile) : "";
-    passOn(output);
-    const records = output.split("\n").map((line) => parseJson(line));
-    const [deployed] = records.flatMap((record) => deployedShape.safeParse(record).data ?? []);
-    if (code === 0 && deployed) return { kind: "deployed", version: deployed.version_id, targets: deployed.targets };
-    return { kind: "failed", code: records.flatMap((record) => failedShape.safeParse(record).data ?? [])[0]?.code };
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  using folder = mkdtempDisposableSync(join(tmpdir(), "meridian-deploy-"));
+  const [secretsFile, outputFile] = [join(folder.path, "secrets.json"), join(folder.path, "output.json")];
+  const more = Object.keys(secrets).length === 0 ? [] : ["--secrets-file", secretsFile];
+  writeFileSync(secretsFile, JSON.stringify(secrets), { mode: 0o600 });
+  const variables = { CLOUDFLARE_ACCOUNT_ID: accountId, WRANGLER_OUTPUT_FILE_PATH: outputFile };
+  const { code } = await runWrangler(["deploy", ...words, ...more], "show", variables, file);
+  const output = existsSync(outputFile) ? readTextLeniently(outputFile) : "";
+  passOn(output);
+  const records = output.split("\n").map((line) => parseJson(line));
+  const [deployed] = records.flatMap((record) => deployedShape.safeParse(record).data ?? []);
+  if (code === 0 && deployed) return { kind: "deployed", version: deployed.version_id, targets: deployed.targets };
+  return { kind: "failed", code: records.flatMap((record) => failedShape.safeParse(record).data ?? [])[0]?.code };
 }
 
 /** Copies wrangler's output records to the file or folder in which the user's CI expects them, if it has named one. */

@@ -3,7 +3,7 @@
 // at the end. That first upload also lets wrangler register the account's workers.dev name, and reveals that name.
 
 import { randomBytes } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempDisposableSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import {
   environmentsOf,
@@ -66,8 +66,8 @@ async function uploadWorker(
 ): Promise<UploadResult> {
   // The temporary folder is beside the project's wrangler file, because wrangler chooses the login by folder, and
   // subfolders inherit it.
-  const folder = mkdtempSync(join(dirname(fileForLogin()), ".meridian-trial-"));
-  const file = join(folder, "wrangler.json");
+  using folder = mkdtempDisposableSync(join(dirname(fileForLogin()), ".meridian-trial-"));
+  const file = join(folder.path, "wrangler.json");
   const common = {
     main: "worker.js",
     no_bundle: true,
@@ -77,11 +77,7 @@ async function uploadWorker(
     workers_dev: true,
     preview_urls: false,
   };
-  try {
-    writeFileSync(join(folder, common.main), script);
-    writeFileSync(file, JSON.stringify({ ...common, ...worker }));
-    return await upload(accountId, ["--env", "", ...(isTemporary ? ["--temporary"] : [])], secrets, file);
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  writeFileSync(join(folder.path, common.main), script);
+  writeFileSync(file, JSON.stringify({ ...common, ...worker }));
+  return await upload(accountId, ["--env", "", ...(isTemporary ? ["--temporary"] : [])], secrets, file);
 }

@@ -3,7 +3,6 @@
 // its purges are applied; the number of open queries and of purges in each is bounded.
 
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
-import { remembered } from "../../../config/runtime/memoized.ts";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
 import { type Dot, formatDot } from "../../purge/vector.ts";
 import type { AwaitResponse } from "../../purge/wire.ts";
@@ -105,7 +104,7 @@ export class ReceiptQueries {
 
   #queueOf(region: RegionId, kind: Queue["kind"]): Queue {
     const name = `${region} ${kind}`;
-    return remembered(this.#queues, name, () => ({ region, kind, next: undefined, isQuerying: false }));
+    return this.#queues.getOrInsertComputed(name, () => ({ region, kind, next: undefined, isQuerying: false }));
   }
 }
 

@@ -38,8 +38,7 @@ function stampOf(file: string): Stamp {
 
 /** Records a file's `stat` values, unless `stamps` already has the file. Returns whether it exists. */
 export function stamp(stamps: Stamps, file: string): boolean {
-  const found = stamps.get(file) ?? stampOf(file);
-  stamps.set(file, found);
+  const found = stamps.getOrInsertComputed(file, () => stampOf(file));
   return found !== ABSENT;
 }
 

@@ -66,13 +66,9 @@ function shardFiles(regionFolder: string): readonly string[] {
 }
 
 function shrink(file: string, capacity: number): void {
-  const database = new DatabaseSync(file);
-  try {
-    const used = Number(database.prepare(USED_BYTES).get()?.used);
-    const hasDiskCache = database.prepare("PRAGMA table_info(shelf)").get() !== undefined;
-    if (hasDiskCache && used > capacity) database.prepare(DELETE_OLDEST).run((RETAINED_SHARE * capacity) / used);
-    database.exec("VACUUM");
-  } finally {
-    database.close();
-  }
+  using database = new DatabaseSync(file);
+  const used = Number(database.prepare(USED_BYTES).get()?.used);
+  const hasDiskCache = database.prepare("PRAGMA table_info(shelf)").get() !== undefined;
+  if (hasDiskCache && used > capacity) database.prepare(DELETE_OLDEST).run((RETAINED_SHARE * capacity) / used);
+  database.exec("VACUUM");
 }

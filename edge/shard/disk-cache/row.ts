@@ -5,6 +5,7 @@
 // leave outdated variants behind.
 
 import { hash32, shortHash } from "../../../config/runtime/hash.ts";
+import { memoizedFor } from "../../../config/runtime/memoized.ts";
 import type { Bytes, EpochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
@@ -99,14 +100,8 @@ export const idsOfKey = (rowKey: Pick<CacheKey, "key" | "url">): IdRange => idsW
 export const rowId = (rowKey: Pick<CacheKey, "key" | "url">, variant: string): number =>
   idsOfKey(rowKey).first + (hash32(`${rowKey.key}\n${variant}`) % VARIANTS_PER_KEY);
 
-const versions = new WeakMap<Policy, string>();
-
 /** A name for a route's policy: equal policies have equal names. */
-function versionOf(policy: Policy): string {
-  const version = versions.get(policy) ?? shortHash(JSON.stringify({ ...policy, otherAddresses: undefined }));
-  versions.set(policy, version);
-  return version;
-}
+const versionOf = memoizedFor((policy: Policy) => shortHash(JSON.stringify({ ...policy, otherAddresses: undefined })));
 
 /** An entry as a row, under the policy by which it was stored. */
 export function rowOf({ key, url, vary, variant }: RowKey, entry: Entry, policy: Policy): DiskCacheRow {

@@ -289,9 +289,7 @@ export class StreamingBody {
   }
 
   #bufferOf(index: number): BodyBuffer {
-    const buffer = this.#buffers.get(index) ?? new BodyBuffer("whole", this.#ports.hold);
-    this.#buffers.set(index, buffer);
-    return buffer;
+    return this.#buffers.getOrInsertComputed(index, () => new BodyBuffer("whole", this.#ports.hold));
   }
 
   async #isAtEnd(): Promise<boolean> {

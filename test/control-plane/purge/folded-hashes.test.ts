@@ -3,7 +3,6 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { shortHash } from "../../../config/runtime/hash.ts";
-import { remembered } from "../../../config/runtime/memoized.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { configSchema } from "../../../config/schema/schema.ts";
 import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
@@ -145,7 +144,7 @@ const KEY_RULES = ["all", "none", "except-campaigns", { only: ["a"] }, { except:
   const origins = { site: { url: "https://origin.test" } };
   const rule = canonicalUrls(configSchema.parse({ origins, regions: { enam: { shards: 1 } }, routes }).routes);
   const known = new Map<string, string[]>();
-  return (text: string) => remembered(known, text, () => rule(text));
+  return (text: string) => known.getOrInsertComputed(text, () => rule(text));
 });
 
 test("scopes keep their hashes for as long as HASH_VERSION stays the same", () => {
