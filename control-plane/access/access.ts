@@ -5,7 +5,7 @@
 import { parseJson } from "../../config/runtime/parse-json.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { ACCESS_SCOPES, type AccessScope } from "../../config/schema/control-access.ts";
-import type { TokenRights } from "../purge/event.ts";
+import type { TokenGrant, TokenRights } from "../purge/event.ts";
 import { parseHostScope } from "../purge/scope.ts";
 import { webhookError } from "./webhook.ts";
 
@@ -17,9 +17,8 @@ export const MAX_API_TOKENS = 256;
 const TOKEN_HOSTS = 256;
 
 /** A stored token: `sha256` is the lower-case hex digest of its text. */
-export interface TokenRecord {
-  readonly name: string;
-  readonly sha256: string;
+export interface TokenRecord
+  extends Pick<TokenGrant, "name" | "sha256" | "prefixes" | "tags" | "firstCreatedAt" | "validFrom"> {
   readonly scopes: readonly AccessScope[];
   /**
    * The hosts whose URLs the token may purge and inspect: exact names, or `*.example.com` for subdomains. Absent: any
@@ -31,11 +30,7 @@ export interface TokenRecord {
    * wildcard).
    */
   readonly id?: string;
-  readonly prefixes?: readonly string[];
-  readonly tags?: readonly string[];
   readonly createdAt?: EpochMillis;
-  readonly firstCreatedAt?: EpochMillis;
-  readonly validFrom?: EpochMillis;
   readonly expiresAt?: EpochMillis;
 }
 

@@ -2,29 +2,22 @@
 // address is easily seen by others. So such a token can make only one fixed purge: of the hosts, prefixes and tags in
 // its limits.
 
-import type { Scope } from "../purge/event.ts";
+import type { Scope, TokenRights } from "../purge/event.ts";
 
 /** The path of all webhooks, before the secret. */
 export const WEBHOOKS_PATH = "/v1/webhooks/";
 
-interface Rights {
-  readonly scopes: readonly string[];
-  readonly hosts?: readonly string[] | undefined;
-  readonly prefixes?: readonly string[] | undefined;
-  readonly tags?: readonly string[] | undefined;
-}
-
-export const isWebhook = ({ scopes }: Rights): boolean => scopes.includes("webhook");
+export const isWebhook = ({ scopes }: TokenRights): boolean => scopes.includes("webhook");
 
 /** Converts a token's allowed hosts, prefixes and tags into purge scopes. */
-export const scopesOfLimits = ({ hosts = [], prefixes = [], tags = [] }: Omit<Rights, "scopes">): Scope[] => [
+export const scopesOfLimits = ({ hosts = [], prefixes = [], tags = [] }: Omit<TokenRights, "scopes">): Scope[] => [
   ...hosts.map((host) => ({ kind: "host", host }) as const),
   ...prefixes.map((prefix) => ({ kind: "prefix", prefix }) as const),
   ...tags.map((tag) => ({ kind: "tag", tag }) as const),
 ];
 
 /** Why a webhook's rights are invalid; undefined if they are valid, or the token is no webhook. */
-export function webhookError(rights: Rights): string | undefined {
+export function webhookError(rights: TokenRights): string | undefined {
   if (!isWebhook(rights)) return undefined;
   if (rights.scopes.some((scope) => scope !== "webhook")) return "a webhook can have no other scope";
   if (scopesOfLimits(rights).length === 0) return "a webhook needs the hosts, prefixes or tags that it purges";

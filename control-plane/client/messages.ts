@@ -9,24 +9,14 @@ import type { ROUTES } from "../api/routes.ts";
 import type { dryRunSchema, problemSchema, receiptSchema, regionListSchema } from "../api/schemas.ts";
 
 type Routes = typeof ROUTES;
-type PurgeOrder = Given<Routes["purge"]>["body"];
-type PrefetchOrder = Omit<Given<Routes["prefetch"]>["body"], "skip">;
-type ExplainQuestion = Given<Routes["explain"]>["query"];
-type ReceiptResponse = z.output<typeof receiptSchema>;
-type DryRunResponse = z.output<typeof dryRunSchema>;
-type RegionsResponse = z.output<typeof regionListSchema>;
-type ExplanationResponse = z.output<typeof explanationSchema>;
-type ProblemResponse = z.output<typeof problemSchema>;
+export type PurgeRequest = Given<Routes["purge"]>["body"];
+export type PrefetchRequest = Omit<Given<Routes["prefetch"]>["body"], "skip">;
+export type ExplainRequest = Given<Routes["explain"]>["query"];
+export type Receipt = z.output<typeof receiptSchema>;
+export type DryRun = z.output<typeof dryRunSchema>;
+export type RegionList = z.output<typeof regionListSchema>;
+export type Explanation = z.output<typeof explanationSchema>;
+export type Problem = z.output<typeof problemSchema>;
 
 export type { PastRequestsQuery, PastRequestsResponse as PastRequests } from "../api/observe/past-requests.ts";
 export type { PrefetchResult } from "../api/prefetch/lines.ts";
-export type {
-  DryRunResponse as DryRun,
-  ExplainQuestion as ExplainRequest,
-  ExplanationResponse as Explanation,
-  PrefetchOrder as PrefetchRequest,
-  ProblemResponse as Problem,
-  PurgeOrder as PurgeRequest,
-  ReceiptResponse as Receipt,
-  RegionsResponse as RegionList,
-};

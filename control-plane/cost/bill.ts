@@ -6,7 +6,7 @@ import { MiB } from "../../config/runtime/units.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { HEARTBEAT_MILLIS, hubsPerBeat, shardsPerBeat } from "../hub/peers/heartbeat.ts";
 import { IMAGE_PRICE, OBJECT_GIGABYTES, PLAN_DOLLARS, PRICES, UNITS } from "./prices.ts";
-import { type Measured, type Ratios, ratiosAt } from "./ratios.ts";
+import { type Load, type Measured, type Ratios, ratiosAt } from "./ratios.ts";
 
 /** An average month, in seconds. */
 export const MONTH_SECONDS = (365.25 / 12) * 86_400;
@@ -26,14 +26,9 @@ const RESPONSE_BYTES = 45_000;
  */
 export const BEAT = { rowsWritten: 2, activeSeconds: 0.15 } as const;
 
-export interface Traffic {
+export interface Traffic extends Omit<Load, "perRegion"> {
   /** Client requests a month. */
   readonly requests: number;
-  readonly regions: number;
-  /** Shards in each region. */
-  readonly shards: number;
-  /** The share of requests whose response is stored in the client's region, 0 to 1. */
-  readonly hits: number;
   /** Each shard's disk space for stored responses. */
   readonly shelfMiB: number;
 }

@@ -8,11 +8,9 @@ import { respelt, scopeKey } from "../purge/scope.ts";
 import { type Dot, formatDot } from "../purge/vector.ts";
 import type { PurgeCommand, Refusal } from "./commands.ts";
 import { HUB_LIMITS } from "./limits.ts";
-import type { Ledger, Unlogged } from "./log/ledger.ts";
+import type { Unlogged } from "./log/ledger.ts";
 import { awaitPeers } from "./peers/peer-wait.ts";
-import type { Peers } from "./peers/peers.ts";
-import type { HubPorts } from "./ports.ts";
-import type { Condition } from "./wait-until.ts";
+import type { ReceiptSources } from "./receipts/receipts.ts";
 
 /** Why a hub does not carry out a command. */
 export interface RefusedCommand {
@@ -31,12 +29,7 @@ export const refused = (code: Refusal["code"], detail: string, dot?: Dot): Refus
   refusal: { code, detail, id: dot && formatDot(dot) },
 });
 
-export interface AcceptanceParts {
-  readonly ports: HubPorts;
-  readonly ledger: Ledger;
-  readonly peers: Peers;
-  readonly condition: Condition;
-}
+export type AcceptanceParts = Pick<ReceiptSources, "ports" | "ledger" | "peers" | "condition">;
 
 export class Acceptance {
   readonly #parts: AcceptanceParts;

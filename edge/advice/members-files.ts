@@ -16,8 +16,8 @@ export const needsTtlForCookies = ({ miss, route }: RoutedMiss): boolean =>
   miss.cookies.length > 0 &&
   (["compared", "no-freshness"].includes(miss.cause) || (miss.cause === "cookie" && route.unknownCookies === "origin"));
 
-/** A cookie that has changed a response on a route. */
-interface ChangingCookie {
+/** A cookie whose effect on a route's responses was tested by comparisons. `name` may end in `*`. */
+export interface ComparedCookie {
   readonly route: string;
   readonly name: string;
 }
@@ -26,7 +26,7 @@ interface ChangingCookie {
 export function mayBeOwnFile(
   one: RoutedMiss,
   ofPath: readonly RoutedMiss[],
-  cookies: readonly ChangingCookie[],
+  cookies: readonly ComparedCookie[],
 ): boolean {
   const { miss, path } = one;
   if (!needsTtlForCookies(one) || !miss.cookies.some(mayBeSession)) return false;

@@ -2,7 +2,7 @@
 // day, so a name has no query, only a `?` if the cache key has one. There is no sample: the counts are exact until a
 // list is full (tops.ts).
 
-import { addressesIn, type ClientSet, clientSetOf } from "../../config/runtime/metrics/client-set.ts";
+import { addressesIn, clientSetOf } from "../../config/runtime/metrics/client-set.ts";
 import { isExcluded } from "../../config/runtime/metrics/hit-ratio.ts";
 import type { Content } from "../../config/runtime/metrics/metric-catalogue.ts";
 import { addTop, isRefusal, type TopCounts, type Tops, trimPaths } from "../../config/runtime/metrics/tops.ts";
@@ -14,18 +14,11 @@ import { keyedUrl, type RequestRecord } from "./record.ts";
 /** The maximum number of paths whose counts are buffered before they go into the top lists. */
 const SUMMED_PATHS = 500;
 
-interface PathSum extends TopCounts {
-  requests: number;
+type PathSum = { -readonly [Name in keyof TopCounts]: TopCounts[Name] } & {
   millis: number;
-  excluded?: number;
   readonly causes: Record<string, number>;
   latest: NonNullable<TopCounts["latest"]>;
-  clientErrors?: NonNullable<TopCounts["clientErrors"]>;
-  failedInRow?: number;
-  served?: ClientSet;
-  refused?: ClientSet;
-  isShared?: true;
-}
+};
 
 /** Sums requests by path in a map, which is cheaper than updating the top lists each time. */
 export class PathSums {

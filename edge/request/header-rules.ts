@@ -14,6 +14,7 @@ export interface ClientInfo {
   readonly device?: Device | undefined;
   readonly address?: string | undefined;
   readonly scheme: "http" | "https";
+  /** The site's host, with the port unless it is the scheme's default. */
   readonly host: string;
 }
 

@@ -12,7 +12,7 @@
 //    them, so the next region can neither report its load nor prefer its own clients.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
-import type { EpochMillis, Millis } from "../../config/runtime/units.ts";
+import type { EpochMillis } from "../../config/runtime/units.ts";
 import { isIdempotent } from "../http/invalidate.ts";
 import type { CallResult } from "../tier/tier.ts";
 import type { RegionHealth } from "./region-health.ts";
@@ -25,12 +25,7 @@ const MAX_ABORTS = 2;
 
 /** The response of one of the regions, or why there is none. */
 export type InOrder<RegionResponse> =
-  | {
-      readonly kind: "response";
-      readonly response: RegionResponse;
-      readonly onTheWay?: Millis | undefined;
-      readonly region: RegionId;
-    }
+  | (Omit<Extract<CallResult<RegionResponse>, { kind: "response" }>, "unsent"> & { readonly region: RegionId })
   | { readonly kind: "late" }
   | { readonly kind: "overloaded"; readonly region: RegionId }
   /**

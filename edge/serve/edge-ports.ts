@@ -2,7 +2,6 @@
 // effects. ports.worker.ts implements the ports for workerd, and the simulator implements them for its own network.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
-import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { SlotReport } from "../../origin/admission/lent-slots.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
 import type { BeforePorts } from "../action/before.ts";
@@ -29,11 +28,8 @@ import type { VersionPorts } from "../version/edge-version.ts";
 /** A client's request, and the trusted information about that client. */
 export interface ArrivedRequest
   extends Partial<Pick<Arrival, "cf" | "assertedAddress" | "assertedScheme">>,
-    Pick<Arrival, "recordOf"> {
-  readonly received: RecordedRequest["received"];
-  readonly requestId: string;
-  readonly arrivedAt: EpochMillis;
-}
+    Pick<Arrival, "recordOf">,
+    Omit<RecordedRequest, "admitted"> {}
 
 /** How a request is sent to a shard. */
 export interface ShardCall extends ProbeOptions {

@@ -77,11 +77,8 @@ export interface UpstreamRequest extends KeyedRequest {
   readonly urgency?: (() => Urgency) | undefined;
 }
 
-export interface UpstreamResponse {
+export interface UpstreamResponse extends Omit<TierResponse, "meta"> {
   readonly kind: "response";
-  readonly status: number;
-  readonly headers: HeadersList;
-  readonly body: Body;
   /** The shield's metadata; absent from an origin's response. */
   readonly meta?: ResponseMeta;
   /**
@@ -96,7 +93,6 @@ export interface UpstreamResponse {
   readonly requestAt: EpochMillis;
   readonly responseAt: EpochMillis;
   readonly timings: ResponseMeta["timings"];
-  readonly upgrade?: unknown;
   /** Resolves when the request's slot at the origin's limiter is released (see `OriginResponse`). */
   readonly busy?: Promise<unknown> | undefined;
   /** The origin that sent the response, if it is not the route's own or the site has replicas. */

@@ -102,8 +102,10 @@ test("its types are those of the API's schemas, and need no others", async () =>
     void cdn.purge({ tags: ["a"], wait: "done" });
     export const isConflict = (error: unknown) => error instanceof MeridianError && error.code === "idempotency-conflict";`;
   writeFileSync(join(folder, "program.ts"), program);
+  // The source, with which the types are compared, needs the two newer libraries.
+  const lib = ["es2024", "dom", "esnext.collection", "esnext.typedarrays"];
   const compilerOptions = {
-    ...{ strict: true, noEmit: true, target: "es2022", lib: ["es2024", "dom"], types: [] },
+    ...{ strict: true, noEmit: true, target: "es2022", lib, types: [] },
     ...{ module: "nodenext", allowImportingTsExtensions: true, skipLibCheck: false },
   };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ compilerOptions, files: ["program.ts"] }));

@@ -1,4 +1,3 @@
-/// <reference path="../../config/typescript/fastly.d.ts" />
 // The official clients of Cloudflare and Fastly purge a CDN of two regions. Only their base URL and token are
 // Meridian's. Each kind of purge is checked by the next response in the other region, and by the receipt.
 

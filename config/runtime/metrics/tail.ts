@@ -119,9 +119,6 @@ export interface TailRequest {
 }
 
 /** A meter's response to a `TailRequest`: the new lines, and how many matching requests were left out. */
-export interface TailResponse {
-  readonly v: 1;
-  readonly lines: readonly TailLine[];
-  readonly omitted: number;
+export interface TailResponse extends Omit<TailReport, "source"> {
   readonly next: TailPosition;
 }

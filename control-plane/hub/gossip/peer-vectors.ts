@@ -9,14 +9,11 @@
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { covers, coversAll, type Dot, type HubId, join, type Vector } from "../../purge/vector.ts";
-import type { ExchangeRequest, HeldVectors, Holders, RegionSet } from "../../purge/wire.ts";
+import type { ExchangeRequest, ExchangeResponse, HeldVectors, Holders, RegionSet } from "../../purge/wire.ts";
 import { sample } from "./fan-out.ts";
 
 /** What this hub knows about another region's hub, above all which events it has. */
-export interface HeldBy {
-  readonly region: RegionId;
-  readonly hub: HubId;
-  readonly vector: Vector;
+export interface HeldBy extends Pick<ExchangeResponse, "region" | "hub" | "vector"> {
   /** The regions that the other hub was configured with when `vector` was reported. */
   readonly regions: RegionSet;
   /** The time by which this hub had learned `vector`, by its own clock. */

@@ -4,21 +4,17 @@
 // Otherwise the purge would be dated by whichever request next reads its state.
 
 import { setLatest } from "../../../config/runtime/set-latest.ts";
-import { between, type EpochMillis, epochMillis, type Millis } from "../../../config/runtime/units.ts";
+import { between, type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { type Dot, formatDot } from "../../purge/vector.ts";
 import { LEASES_EXPIRE_AFTER } from "../leases/lease-times.ts";
 import type { LongLeases } from "../leases/long-leases.ts";
 import { HUB_LIMITS } from "../limits.ts";
-import type { EventLog } from "../log/log.ts";
-import type { Timer } from "../ports.ts";
+import type { HubPorts, Timer } from "../ports.ts";
 import type { LeaseHolders } from "./lease-holders.ts";
 
-export interface AppliedPurgesContext {
-  readonly log: EventLog;
+export interface AppliedPurgesContext extends Pick<HubPorts, "log" | "now" | "timer"> {
   readonly holders: LeaseHolders;
   readonly longLeases: Pick<LongLeases, "until">;
-  now(): EpochMillis;
-  timer(duration: Millis): Timer;
   /** When events were last dropped from the log. */
   droppedAt(): EpochMillis | undefined;
   /** Called when a purge has become applied. */

@@ -10,14 +10,14 @@
 // **Decided: acknowledgements only end the wait early.** Without leases, they would be wrong as soon as a node restarts
 // or does not respond.
 
-import { addMillis, type EpochMillis, epochMillis, type Millis, millis } from "../../../config/runtime/units.ts";
+import { addMillis, type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import type { PurgeSet } from "../../purge/purge-set.ts";
 import { covers, coversAll, type Dot, join, type Vector } from "../../purge/vector.ts";
 import type { ApplyRequest, ApplyResponse, SyncRequest } from "../../purge/wire.ts";
 import { LEASES_EXPIRE_AFTER } from "../leases/lease-times.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { EventLog } from "../log/log.ts";
-import type { HubMemory, ShardPort, Timer } from "../ports.ts";
+import type { HubPorts } from "../ports.ts";
 import { PurgedEntryCounts } from "./purged-entry-counts.ts";
 
 /** The hub stops sending purges to a shard after this many messages without progress. */
@@ -68,14 +68,10 @@ export interface HeldLease {
   readonly until: EpochMillis;
 }
 
-export interface LeaseHoldersContext {
+export interface LeaseHoldersContext extends Pick<HubPorts, "memory" | "shards" | "now" | "timer"> {
   readonly log: Pick<EventLog, "remembered" | "remember">;
-  readonly memory: HubMemory;
-  readonly shards: ShardPort;
   /** How many shards of the region may have stored responses. */
   shardCount(): number;
-  now(): EpochMillis;
-  timer(duration: Millis): Timer;
   purges(): PurgeSet;
   /** What shards must know besides purges. */
   regionState(): Pick<ApplyRequest, "drained" | "versions">;

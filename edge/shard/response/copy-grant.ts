@@ -3,7 +3,6 @@
 // gets the new stamp without the body. **Decided: fills are not copied**, because many objects are requested only once.
 
 import { shortHash } from "../../../config/runtime/hash.ts";
-import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { join } from "../../../control-plane/purge/vector.ts";
 import { NO_BODY } from "../../body/source.ts";
 import type { CopyList } from "../../changes/copy-list.ts";
@@ -15,16 +14,12 @@ import { wholeStatus } from "../../sharing/outline.ts";
 import { type Entry, isManifest } from "../../store/entry.ts";
 import type { TierResponse } from "../../tier/tier.ts";
 import type { Clearance, CopyGrant } from "../../tier/wire.ts";
-import type { PurgeState } from "../purges/purge-state.ts";
 import type { ShardRequest } from "../request/shard-request.ts";
-import type { ShardStore } from "../store/shard-store.ts";
+import type { SegmentPorts } from "../segments/wanted-segment.ts";
 import { isFromEdge } from "./lease-grant.ts";
 
-export interface CopyPorts {
-  readonly store: ShardStore;
-  readonly purgeState: PurgeState;
+export interface CopyPorts extends Pick<SegmentPorts, "store" | "purgeState" | "now"> {
   readonly copyList: CopyList;
-  readonly now: () => EpochMillis;
 }
 
 /** Whether an entry is small enough for a copy, or is the manifest of an object whose segments are small enough. */

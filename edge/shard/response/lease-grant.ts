@@ -4,12 +4,12 @@
 // (control-plane/hub/leases/long-leases.ts).
 
 import { between, type EpochMillis, millis } from "../../../config/runtime/units.ts";
-import type { Config } from "../../../config/schema/schema.ts";
 import { includesChanges } from "../../../control-plane/purge/changes.ts";
 import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
 import { coversAll } from "../../../control-plane/purge/vector.ts";
 import type { LeaseGrant, LeaseRequest, RequestContext } from "../../tier/wire.ts";
-import { ANY_LEASE, type PurgeState } from "../purges/purge-state.ts";
+import { ANY_LEASE } from "../purges/purge-state.ts";
+import type { SegmentPorts } from "../segments/wanted-segment.ts";
 
 /**
  * Whether a request comes directly from an edge that stores copies, and was not forwarded to a shield or an earlier
@@ -18,11 +18,7 @@ import { ANY_LEASE, type PurgeState } from "../purges/purge-state.ts";
 export const isFromEdge = (context: RequestContext): context is RequestContext & { readonly lease: LeaseRequest } =>
   context.lease !== undefined && context.tier === "shard" && context.askedAs !== "earlier-owner";
 
-interface LeasePorts {
-  readonly config: Config;
-  readonly purgeState: PurgeState;
-  readonly now: () => EpochMillis;
-}
+type LeasePorts = Pick<SegmentPorts, "config" | "purgeState" | "now">;
 
 /** The edge's lease for a request that arrived at `arrivedAt`. A shard that has no lease itself grants none. */
 export function grantLease(

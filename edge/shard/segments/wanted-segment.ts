@@ -5,7 +5,7 @@
 
 import type { After } from "../../../config/runtime/time/timers.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
-import type { Config, Route } from "../../../config/schema/schema.ts";
+import type { Config } from "../../../config/schema/schema.ts";
 import { type PurgeTarget, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Hold } from "../../body/flight-memory.ts";
 import { targetsOf } from "../../http/stored-response.ts";
@@ -13,8 +13,7 @@ import { selectDirectives } from "../../http/targeted.ts";
 import { withoutConditionsAndRange } from "../../http/validate.ts";
 import { segmentKey } from "../../segments/segments.ts";
 import { mayServeOthers } from "../../sharing/recipient.ts";
-import type { VisitorInfo } from "../../sharing/visitor.ts";
-import type { CacheKey, TierRequest, Upstream, UpstreamResponse } from "../../tier/tier.ts";
+import type { CacheKey, Upstream, UpstreamResponse } from "../../tier/tier.ts";
 import type { SegmentRequest } from "../../tier/wire.ts";
 import type { PurgeState } from "../purges/purge-state.ts";
 import { impersonal, type ShardRequest } from "../request/shard-request.ts";
@@ -28,17 +27,14 @@ export interface SegmentPorts {
   readonly now: () => EpochMillis;
   readonly after: After;
   readonly hold: Hold;
-  /** See `FetchPorts.mayStore`. */
+  /** False if this version of the configuration must not store the URL (shard-versions.ts). */
   readonly mayStore?: (url: string) => boolean;
 }
 
 /** Any request that concerns a large object: for the whole, for a segment, or a fill. */
 export type ObjectRequest = Pick<ShardRequest, keyof CacheKey | "request" | "route" | "personal" | "visitor">;
 
-export interface WantedSegment extends CacheKey {
-  readonly request: TierRequest;
-  readonly route: Route;
-  readonly visitor: VisitorInfo;
+export interface WantedSegment extends CacheKey, Pick<ShardRequest, "request" | "route" | "visitor"> {
   readonly segment: SegmentRequest;
   /** The segment's cache key. `key` is the whole file's. */
   readonly id: string;
