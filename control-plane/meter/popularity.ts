@@ -1,7 +1,8 @@
 // The popular URLs of a region over the last day, from which refills choose. Requests lose half their weight every hour,
 // so a busy site's present pages lead, and a quiet site's pages are known although each had a single request.
 
-import { type PopularUrl, PopularUrls } from "../../config/runtime/metrics/popular-urls.ts";
+import { PopularUrls } from "../../config/runtime/metrics/popular-urls.ts";
+import type { PopularUrl } from "../../config/runtime/metrics/push-schemas.ts";
 import { type EpochMillis, KiB } from "../../config/runtime/units.ts";
 
 /**

@@ -5,7 +5,7 @@
 // - one whose key has a parameter such as `utm_source`
 // - one that each browser fetches anew
 
-import type { Miss } from "../../config/runtime/metrics/miss.ts";
+import type { Miss } from "../../config/runtime/metrics/push-schemas.ts";
 import { type Millis, millis } from "../../config/runtime/units.ts";
 import { CAMPAIGN_PARAMETERS } from "../../config/schema/campaign-parameters.ts";
 import type { Route } from "../../config/schema/schema.ts";

@@ -3,7 +3,7 @@
 // such as /cart are a second defence. In doubt a path gets no TTL, because less advice is better than harmful advice.
 
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
-import type { Miss } from "../../config/runtime/metrics/miss.ts";
+import type { Miss } from "../../config/runtime/metrics/push-schemas.ts";
 import { TOP_NAME_CHARACTERS } from "../../config/runtime/metrics/tops.ts";
 import { partsOfUrl, withTarget } from "../../config/runtime/url/normal-url.ts";
 import { kindOfHeader } from "../http/credentials.ts";

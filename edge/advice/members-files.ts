@@ -2,7 +2,7 @@
 // cookies, so none is advised for them. Sessions are never compared, so these signs can overlook such a file. Advice on
 // a file's TTL therefore always names that risk.
 
-import type { Miss } from "../../config/runtime/metrics/miss.ts";
+import type { Miss } from "../../config/runtime/metrics/push-schemas.ts";
 import { anyOf } from "../route/match-route.ts";
 import type { RoutedMiss } from "./forecast.ts";
 import { isRendered, mayBeSession } from "./miss.ts";

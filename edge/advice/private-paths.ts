@@ -6,7 +6,7 @@
 
 import { memoizedFor } from "../../config/runtime/memoized.ts";
 import type { Hazard } from "../../config/runtime/metrics/hazard.ts";
-import type { Miss } from "../../config/runtime/metrics/miss.ts";
+import type { Miss } from "../../config/runtime/metrics/push-schemas.ts";
 import { partsOfUrl, withTarget } from "../../config/runtime/url/normal-url.ts";
 import type { Route } from "../../config/schema/schema.ts";
 import { targetsOf } from "../http/stored-response.ts";

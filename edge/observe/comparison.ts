@@ -1,7 +1,8 @@
 // What a comparison adds to the list of cookies in `meridian top`. Only the names of cookies are counted, never their
 // values. A comparison cannot tell which of a visitor's cookies made a difference, so its verdict counts for each.
 
-import { addTop, type CookieCount, cookieEntry, type TopCounts, type Tops } from "../../config/runtime/metrics/tops.ts";
+import type { TopCounts } from "../../config/runtime/metrics/push-schemas.ts";
+import { addTop, type CookieCount, cookieEntry, type Tops } from "../../config/runtime/metrics/tops.ts";
 import { hasLoginName } from "../advice/miss.ts";
 import { EDGE_LIMITS } from "../limits.ts";
 

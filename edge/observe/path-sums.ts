@@ -5,7 +5,8 @@
 import { addressesIn, clientSetOf } from "../../config/runtime/metrics/client-set.ts";
 import { isExcluded } from "../../config/runtime/metrics/hit-ratio.ts";
 import type { Content } from "../../config/runtime/metrics/metric-catalogue.ts";
-import { addTop, isRefusal, type TopCounts, type Tops, trimPaths } from "../../config/runtime/metrics/tops.ts";
+import type { TopCounts } from "../../config/runtime/metrics/push-schemas.ts";
+import { addTop, isRefusal, type Tops, trimPaths } from "../../config/runtime/metrics/tops.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import type { Admitted } from "../request/admit.ts";
 import { sharingOf } from "./popular-url.ts";

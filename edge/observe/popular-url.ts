@@ -2,14 +2,8 @@
 // so a request counts only if it shows that its URL is public. A link that works once, a logout and a private page are
 // therefore never fetched again. The count names the visitor's route and variant.
 
-import {
-  gone,
-  POPULAR_TAGS,
-  POPULAR_URL_CHARACTERS,
-  type PopularUrl,
-  tagCode,
-} from "../../config/runtime/metrics/popular-urls.ts";
-import type { TopCounts } from "../../config/runtime/metrics/tops.ts";
+import { gone, POPULAR_TAGS, POPULAR_URL_CHARACTERS, tagCode } from "../../config/runtime/metrics/popular-urls.ts";
+import type { PopularUrl, TopCounts } from "../../config/runtime/metrics/push-schemas.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { pathStart } from "../../config/runtime/url/normal-url.ts";
 import { isCollapsedAtEdge } from "../http/cache-status.ts";

@@ -4,17 +4,7 @@
 
 import { countryPlace } from "../geo/country-places.ts";
 import { excludedMember } from "./hit-ratio.ts";
-
-export interface CountryCounts {
-  readonly requests: number;
-  readonly hits: number;
-  /** The sum of the times to first byte. */
-  readonly millis: number;
-  /** Requests to which an edge responded by itself, such as redirects. Any region's meter may count them. */
-  readonly atEdge: number;
-  /** Requests that the hit ratio excludes. Absent without any. */
-  readonly excluded?: number;
-}
+import type { CountryCounts } from "./push-schemas.ts";
 
 /** Counts by ISO 3166 country code. */
 export type Countries = Readonly<Record<string, CountryCounts>>;

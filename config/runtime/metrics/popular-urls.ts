@@ -5,6 +5,7 @@
 // Invariant: a table stays within its limits. A full one drops its least requested URLs, of equal ones the oldest.
 
 import { hash32 } from "../hash.ts";
+import type { PopularUrl } from "./push-schemas.ts";
 
 /** The maximum length of a counted URL. Counts travel in a header, which must stay small. */
 export const POPULAR_URL_CHARACTERS = 1_024;
@@ -17,26 +18,6 @@ const TAG_DIGITS = 5;
 const JSON_CHARACTERS = 80;
 /** A full table shrinks to this share of its limits, so that it is rarely sorted. */
 const RETAINED_SHARE = 0.8;
-
-/** A URL's request count, and details of its latest response. */
-export interface PopularUrl {
-  /** The URL as a fill sends it to the origin. */
-  readonly url: string;
-  /** The visitors' country, if that is in the cache key. */
-  readonly country?: string | undefined;
-  /** The name of the route that matched, if it has `when` conditions. */
-  readonly route?: string | undefined;
-  /** The request headers that selected the response, as a `variantKey`. */
-  readonly variant?: string | undefined;
-  readonly requests: number;
-  /** Set to delete the URL's entry, because its page is gone. `requests` is then 0. */
-  readonly isGone?: true | undefined;
-  /** The response's tags, as concatenated hashes (`tagCode`). */
-  readonly tags?: string | undefined;
-  /** The response's media type, if it is the same for all visitors. */
-  readonly type?: string | undefined;
-  readonly isImmutable?: true | undefined;
-}
 
 export interface PopularLimits {
   readonly urls: number;

@@ -2,13 +2,8 @@
 // rare one and inherits its count (config/runtime/metrics/tops.ts).
 
 import { MASK } from "../../../config/runtime/metrics/masked-url.ts";
-import {
-  hitsOf,
-  mostFrequent,
-  parseCookieEntry,
-  type TopCounts,
-  type Tops,
-} from "../../../config/runtime/metrics/tops.ts";
+import type { TopCounts } from "../../../config/runtime/metrics/push-schemas.ts";
+import { hitsOf, mostFrequent, parseCookieEntry, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { isListable } from "../../../config/schema/rules.ts";
 import type { Route } from "../../../config/schema/schema.ts";

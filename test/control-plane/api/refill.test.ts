@@ -2,7 +2,8 @@
 // purge's.
 
 import { describe, expect, test } from "vitest";
-import { type PopularUrl, tagCode } from "../../../config/runtime/metrics/popular-urls.ts";
+import { tagCode } from "../../../config/runtime/metrics/popular-urls.ts";
+import type { PopularUrl } from "../../../config/runtime/metrics/push-schemas.ts";
 import type { Prefetched, PrefetchQuery } from "../../../config/runtime/prefetch.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { keySetSchema, receiptSchema } from "../../../control-plane/api/schemas.ts";

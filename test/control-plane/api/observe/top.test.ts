@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { sha256 } from "../../../../config/runtime/digest.worker.ts";
 import { explainCause } from "../../../../config/runtime/explain/causes.ts";
-import type { TopCounts } from "../../../../config/runtime/metrics/tops.ts";
+import type { TopCounts } from "../../../../config/runtime/metrics/push-schemas.ts";
 import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
 import type { TopsResponse } from "../../../../control-plane/api/observe/top.ts";
 import { FAILURES } from "../../../../origin/failure.ts";

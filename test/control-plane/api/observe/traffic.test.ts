@@ -2,7 +2,8 @@
 
 import { expect, test } from "vitest";
 import { sha256 } from "../../../../config/runtime/digest.worker.ts";
-import { PATH_CHARACTERS, type TopCounts } from "../../../../config/runtime/metrics/tops.ts";
+import type { TopCounts } from "../../../../config/runtime/metrics/push-schemas.ts";
+import { PATH_CHARACTERS } from "../../../../config/runtime/metrics/tops.ts";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import type { TrafficResponse } from "../../../../control-plane/api/observe/traffic.ts";
 import { Deployment, TOKENS } from "../deployment.ts";
