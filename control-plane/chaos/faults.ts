@@ -14,8 +14,6 @@ export interface Targets {
 export interface LocalFault {
   /** The fault as the user wrote it, such as `kill:weur`. */
   readonly name: string;
-  /** The fault's description, for the report. */
-  readonly meaning: string;
   /** The paths to POST to at the launcher's endpoint, in order to begin the fault. */
   readonly begin: readonly string[];
   readonly end: readonly string[];
@@ -70,7 +68,7 @@ export function parseFault(name: string, targets: Targets): ParsedFault {
   }
   const [begin, end] = callsOf(kind, values, targets);
   if (begin.length === 0) return { kind: "invalid", detail: `"${name}": this run has no link that it could affect` };
-  return { kind: "fault", fault: { name, meaning: FAULT_KINDS[usage] ?? "", begin, end } };
+  return { kind: "fault", fault: { name, begin, end } };
 }
 
 /** The allowed range of a fault's numeric argument, by its placeholder. The ranges are within the launcher's limits. */

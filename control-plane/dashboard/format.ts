@@ -1,6 +1,7 @@
 // Formats numbers and instants: at most three significant digits, a short unit, and a dash for unknown values (never a
 // zero, which is a measurement). Widths stay steady from one refresh to the next, so that nothing jumps.
 
+import { inLargestUnit } from "../../config/runtime/text/wording.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
 /** The placeholder for a value that was not measured. */
@@ -74,13 +75,8 @@ export function formatAgo(at: EpochMillis, now: EpochMillis): string {
 /**
  * The time since `at`, in the largest whole unit: `12 s`, `3 min`, `2 h`, `5 d`. `0 s` for instants ahead of our clock.
  */
-export function formatFor(at: EpochMillis, now: EpochMillis): string {
-  const passed = Math.max(0, Math.floor((now - at) / 1000));
-  if (passed < 60) return `${passed} s`;
-  if (passed < 3600) return `${Math.floor(passed / 60)} min`;
-  if (passed < 86_400) return `${Math.floor(passed / 3600)} h`;
-  return `${Math.floor(passed / 86_400)} d`;
-}
+export const formatFor = (at: EpochMillis, now: EpochMillis): string =>
+  inLargestUnit(Math.max(0, Math.floor((now - at) / 1000)));
 
 /** A length of time in its largest whole unit, like `formatFor`. */
 export const formatSeconds = (seconds: number): string => formatFor(epochMillis(0), epochMillis(1000 * seconds));

@@ -31,7 +31,7 @@ export interface HeldOrigin {
   readonly crawlers: Held;
 }
 
-const lastMinuteOf = (spans: readonly HeldSpan[], now: EpochMillis): HeldSpan[] =>
+export const lastMinuteOf = <Span extends Pick<HeldSpan, "at">>(spans: readonly Span[], now: EpochMillis): Span[] =>
   spans.filter(({ at }) => now - at < RECENT_MILLIS);
 
 /** Adds newly reported waits in origins' queues to the records in `before`. Drops records older than a minute. */

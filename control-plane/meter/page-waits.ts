@@ -10,6 +10,7 @@ import {
   parseSeriesKey,
 } from "../../config/runtime/metrics/counters.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { lastMinuteOf } from "./held-requests.ts";
 import { quantileOf } from "./summary.ts";
 import { addDistributions, isDistribution } from "./totals.ts";
 
@@ -18,7 +19,6 @@ const SLOW = { factor: 3, millis: 2_000 } as const;
 /** The minimum number of timed pages for evaluating an origin. */
 const MIN_PAGES = 5;
 const SPAN_MILLIS = 10_000;
-const RECENT_MILLIS = 60_000;
 /**
  * Weights for the running mean of page load times. The mean counts as at most `all` pages, and each update as at most
  * `added`. So a traffic spike moves the mean slowly.
@@ -43,8 +43,6 @@ type Usual = PageWaits["usual"];
 
 const countOf = ({ buckets }: Distribution): number => buckets.reduce((sum, count) => sum + count, 0);
 const meanOf = (times: Distribution): number => (1_000 * times.sum) / countOf(times);
-const lastMinuteOf = (waits: PageWaits | undefined, now: EpochMillis): PageWaits["recent"] =>
-  waits?.recent.filter(({ at }) => now - at < RECENT_MILLIS) ?? [];
 
 /**
  * Whether pages are much slower than usual. Both the mean and the median must be, or one long export would look like an
@@ -75,7 +73,7 @@ export function addPageWaits(
     if (series?.name !== "meridian_origin_page_wait_seconds" || !isDistribution(times) || !countOf(times)) continue;
     const { origin = "" } = series.labels;
     const known = all.find((one) => one.origin === origin);
-    const recent = [...lastMinuteOf(known, now)];
+    const recent = lastMinuteOf(known?.recent ?? [], now);
     const open = now - (recent.at(-1)?.at ?? 0) < SPAN_MILLIS ? recent.pop() : undefined;
     recent.push({ at: open?.at ?? now, times: addDistributions(open?.times, times) });
     all = [...all.filter((one) => one !== known), { origin, recent, usual: usualAfter(known?.usual, times, now) }];
@@ -89,7 +87,7 @@ export function addPageWaits(
  */
 export function slowOriginsOf(waits: readonly PageWaits[], now: EpochMillis): SlowOrigin[] {
   return [...Map.groupBy(waits, ({ origin }) => origin)].flatMap(([origin, regions]) => {
-    const spans = regions.flatMap((region) => lastMinuteOf(region, now)).map(({ times }) => times);
+    const spans = regions.flatMap((region) => lastMinuteOf(region.recent, now)).map(({ times }) => times);
     const times = spans.reduce<Distribution | undefined>(addDistributions, undefined);
     const { usual } = regions.reduce((max, one) => (one.usual.pages > max.usual.pages ? one : max));
     if (times === undefined || countOf(times) < MIN_PAGES || !isSlow(times, usual)) return [];

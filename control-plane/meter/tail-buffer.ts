@@ -2,16 +2,16 @@
 // decides how much each edge may report, by the number of isolates that do. Everything is bounded, and what is dropped
 // is counted.
 
-import type {
-  TailFilter,
-  TailLine,
-  TailQuota,
-  TailReport,
-  TailRequest,
-  TailResponse,
-  TailWatch,
+import {
+  matchesFilter,
+  type TailFilter,
+  type TailLine,
+  type TailQuota,
+  type TailReport,
+  type TailRequest,
+  type TailResponse,
+  type TailWatch,
 } from "../../config/runtime/metrics/tail.ts";
-import { matchesFilter } from "../../config/runtime/metrics/tail.ts";
 import { setLatest } from "../../config/runtime/set-latest.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import { METER_LIMITS } from "./limits.ts";

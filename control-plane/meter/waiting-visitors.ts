@@ -6,9 +6,9 @@
 import { type Measurements, parseSeriesKey, type WaitingSpan } from "../../config/runtime/metrics/counters.ts";
 import { LABEL_VALUES } from "../../config/runtime/metrics/metric-catalogue.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
+import { lastMinuteOf } from "./held-requests.ts";
 
 const SPAN_MILLIS = 10_000;
-const RECENT_MILLIS = 60_000;
 /** Visitors count as waiting for this long after the last report. A deployed edge reports about every 20 seconds. */
 const PRESENT_MILLIS = 30_000;
 /** How many records a meter keeps. That is a minute for three origins. */
@@ -23,9 +23,6 @@ export interface AwaitedOrigin {
   readonly minSeconds: number;
   readonly maxSeconds: number;
 }
-
-const lastMinuteOf = (spans: readonly WaitingSpan[], now: EpochMillis): WaitingSpan[] =>
-  spans.filter(({ at }) => now - at < RECENT_MILLIS);
 
 const spanOf = (at: EpochMillis): number => Math.floor(at / SPAN_MILLIS);
 

@@ -53,18 +53,14 @@ function allCoveringHosts(scope: Scope): readonly string[] {
 export function planFolds(scopes: readonly Scope[], wanted: number): readonly Fold[] {
   const covering = scopes.map(coveringHosts);
   const present = new Set(scopes.flatMap((scope) => (scope.kind === "host" ? [scope.host] : [])));
-  const counts = new Map<string, number>();
-  for (const host of present) counts.set(host, 1);
+  const counts = new Map([...present].map((host) => [host, 1]));
   for (const hosts of covering) for (const host of hosts) counts.set(host, (counts.get(host) ?? 0) + 1);
   for (const share of SHARES) {
     const min = Math.max(2, Math.ceil(scopes.length * share));
     const groups = new Map<string, number[]>();
     for (const [index, hosts] of covering.entries()) {
       const host = hosts.find((candidate) => (counts.get(candidate) ?? 0) >= min);
-      if (host === undefined) continue;
-      const group = groups.get(host);
-      if (group === undefined) groups.set(host, [index]);
-      else group.push(index);
+      if (host !== undefined) groups.getOrInsert(host, []).push(index);
     }
     // A wildcard host is skipped if too few scopes remain for it, because the others went to narrower hosts.
     const largeEnough = [...groups].filter(([host, { length }]) => length + (present.has(host) ? 1 : 0) >= min);

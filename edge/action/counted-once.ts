@@ -24,14 +24,11 @@ export function countedOnce(ports: BeforePorts): BeforePorts {
         return decision;
       },
     },
-    isWithinRate: (binding, key) => once(rates, `${binding} ${key}`, () => ports.isWithinRate(binding, key)),
+    isWithinRate: (binding, key) =>
+      rates.getOrInsertComputed(`${binding} ${key}`, () => ports.isWithinRate(binding, key)),
     room(route, rule) {
       const room = ports.room(route, rule);
-      return { ...room, turn: () => once(turns, route.name, room.turn) };
+      return { ...room, turn: () => turns.getOrInsertComputed(route.name, () => room.turn()) };
     },
   };
-}
-
-function once<Result>(results: Map<string, Result>, name: string, act: () => Result): Result {
-  return results.getOrInsertComputed(name, () => act());
 }

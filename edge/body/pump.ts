@@ -85,14 +85,12 @@ function watchRate(after: After, received: () => number, slow: () => void): () =
 /** Waits for slow readers, and cuts off one that stalls others. `isAwaitedBeyond`: others wait for a later segment. */
 export async function roomIn(after: After, buffer: BodyBuffer, isAwaitedBeyond = () => false): Promise<void> {
   for (let room = buffer.room(); room !== undefined; room = buffer.room()) {
-    let cancel = (): void => undefined;
-    const stalled = new Promise<void>((resolve) => {
-      cancel = after(millis(STALLED_READER_MILLIS), () => {
-        buffer.cutStalled(isAwaitedBeyond());
-        resolve();
-      });
+    const stalled = Promise.withResolvers<void>();
+    const cancel = after(millis(STALLED_READER_MILLIS), () => {
+      buffer.cutStalled(isAwaitedBeyond());
+      stalled.resolve();
     });
-    await Promise.race([room, stalled]);
+    await Promise.race([room, stalled.promise]);
     cancel();
   }
 }

@@ -222,11 +222,8 @@ export function confirmedHeaders(notModified: HeadersList, stored: HeadersList):
   return headers;
 }
 
-function withoutPlainBytes(headers: HeadersList): HeadersList {
-  const rest = HeadersList.from(headers);
-  for (const name of OF_THE_PLAIN_BYTES) rest.delete(name);
-  return rest;
-}
+const withoutPlainBytes = (headers: HeadersList): HeadersList =>
+  headers.only((name) => !OF_THE_PLAIN_BYTES.includes(name));
 
 function withVary(headers: HeadersList): HeadersList {
   const vary = varyOf(headers);

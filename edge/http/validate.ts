@@ -221,11 +221,8 @@ const CONDITIONS_AND_RANGE = [
 ];
 
 /** A request's headers without those that concern the client's own copy. */
-export function withoutConditionsAndRange(request: HeadersList): HeadersList {
-  const headers = HeadersList.from(request);
-  for (const name of CONDITIONS_AND_RANGE) headers.delete(name);
-  return headers;
-}
+export const withoutConditionsAndRange = (request: HeadersList): HeadersList =>
+  request.only((name) => !CONDITIONS_AND_RANGE.includes(name));
 
 /**
  * Identifies a response's version by its `ETag`, or else its `Last-Modified`. Weak and strong tags with the same text

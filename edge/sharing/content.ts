@@ -20,8 +20,7 @@ export type BeginDigest = (encoding: string | undefined) => Digester;
 const digests = new WeakMap<Uint8Array, string | undefined>();
 
 export function digestOf(begin: BeginDigest, headers: HeadersList, bytes: Uint8Array): string | undefined {
-  if (!digests.has(bytes)) digests.set(bytes, begin(headers.get("content-encoding")).end(bytes));
-  return digests.get(bytes);
+  return digests.getOrInsertComputed(bytes, () => begin(headers.get("content-encoding")).end(bytes));
 }
 
 /** Wraps a source so that its chunks are also written to a digester. */

@@ -2,6 +2,7 @@
 // Otherwise that rule would loop. The edge, validation and the comparison of versions all use this file.
 // A target with a host spares nothing, because it may be another site.
 
+import { matchesPattern } from "../text/star-pattern.ts";
 import { normalizePart } from "./normal-url.ts";
 
 const NONE: readonly string[] = [];
@@ -19,4 +20,4 @@ export function sparedBy({ from, to }: { readonly from: string; readonly to: str
 
 /** Whether a normalized path matches one of the patterns from `sparedBy`. */
 export const isSpared = (spared: readonly string[], path: string): boolean =>
-  spared.some((one) => (one.endsWith("*") ? path.startsWith(one.slice(0, -1)) : path === one));
+  spared.some((one) => matchesPattern(path, one));

@@ -9,6 +9,7 @@ import {
   parseCookieEntry,
   type Tops,
 } from "../../../config/runtime/metrics/tops.ts";
+import { matchesPattern } from "../../../config/runtime/text/star-pattern.ts";
 import type { Route } from "../../../config/schema/schema.ts";
 import { COOKIE_VERDICTS } from "./cookie-verdicts.ts";
 
@@ -53,7 +54,7 @@ export function costlyCookies(tops: Tops, routes: readonly Route[]): CostlyCooki
       const patterns = patternsOf(own.map(({ name }) => name));
       return groupBy(own, ({ name }) => patterns.get(name) ?? name).map(([name, members]) => {
         const sum = (what: CookieCount): number => members.reduce((all, { causes }) => all + (causes[what] ?? 0), 0);
-        const isSetByOrigin = setNames.some((set) => matches(name, set));
+        const isSetByOrigin = setNames.some((set) => matchesPattern(set, name));
         const counts = countsOf(sum);
         return {
           route,
@@ -84,13 +85,10 @@ const groupBy = <Item>(items: readonly Item[], keyOf: (item: Item) => string): [
   ...Map.groupBy(items, keyOf),
 ];
 
-const matches = (pattern: string, name: string): boolean =>
-  pattern.endsWith("*") ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
-
 const isDecided = (name: string, route: Route | undefined): boolean =>
   route !== undefined &&
   (route.key.cookies.includes(name) ||
-    [...route.bypassCookies, ...(route.ignoreCookies ?? [])].some((pattern) => matches(pattern, name)));
+    [...route.bypassCookies, ...(route.ignoreCookies ?? [])].some((pattern) => matchesPattern(name, pattern)));
 
 /**
  * Whether a cookie still causes misses. If the route ignores unknown cookies, comparisons do not count, because they

@@ -91,7 +91,7 @@ async function up(options: UpOptions): Promise<void> {
   const first = optionsFor({ ...loaded, notices: [...loaded.notices, ...adapted.notices] }, configFile);
   const worker: Stamps = new Map();
 
-  const stop = untilStopped();
+  const stopped = untilStopped();
   try {
     const starting = launchRun({
       ...first,
@@ -101,7 +101,7 @@ async function up(options: UpOptions): Promise<void> {
         for (const text of await applyNewerAtStart(cluster, file, start)) display.event({ kind: "notice", text });
       },
     });
-    const run = await Promise.race([starting, stop.wanted.then(() => undefined)]);
+    const run = await Promise.race([starting, stopped.then(() => undefined)]);
     if (run === undefined) {
       // The user interrupted the start-up. Exiting stops the processes that have already started.
       display.stopping();
@@ -117,7 +117,7 @@ async function up(options: UpOptions): Promise<void> {
         text: `error in the launcher, which continues: ${error.stack ?? error}`,
       });
     });
-    await stop.wanted;
+    await stopped;
     display.stopping();
     await run.cluster.stop();
     process.exit(0);
@@ -184,7 +184,7 @@ function fail(code: 1 | 2, ...lines: readonly string[]): void {
  * Resolves at the first SIGINT, SIGTERM or SIGHUP; a second one exits at once. If stopping hangs, or a cancelled start
  * takes long, the process still exits in time, and its exit stops the regions.
  */
-function untilStopped(): { readonly wanted: Promise<void> } {
+function untilStopped(): Promise<void> {
   const { promise: wanted, resolve } = Promise.withResolvers<void>();
   let isWanted = false;
   const stop = (): void => {
@@ -194,7 +194,7 @@ function untilStopped(): { readonly wanted: Promise<void> } {
     resolve();
   };
   process.on("SIGINT", stop).on("SIGTERM", stop).on("SIGHUP", stop);
-  return { wanted };
+  return wanted;
 }
 
 interface ChosenRegions {

@@ -1,5 +1,6 @@
 // Formats sizes, times, shares and counts for people in a terminal. Exact values are in `--json`.
 
+import { inLargestUnit } from "../../../config/runtime/text/wording.ts";
 import type { Bytes, Millis } from "../../../config/runtime/units.ts";
 
 /** `0 B`, `1.5 KiB`, `64 MiB`. */
@@ -21,12 +22,7 @@ export function formatDuration(value: Millis): string {
 }
 
 /** How long ago, in one unit: `3 s`, `12 min`, `5 h`, `2 d`. */
-export function formatAge(value: Millis): string {
-  const seconds = Math.max(0, Math.round(value / 1000));
-  if (seconds < 60) return `${seconds} s`;
-  if (seconds < 3600) return `${Math.floor(seconds / 60)} min`;
-  return seconds < 86_400 ? `${Math.floor(seconds / 3600)} h` : `${Math.floor(seconds / 86_400)} d`;
-}
+export const formatAge = (value: Millis): string => inLargestUnit(Math.max(0, Math.round(value / 1000)));
 
 /** Formats a ratio as a percentage, and null as a dash. */
 export const formatShare = (value: number | null): string => (value === null ? "-" : `${(value * 100).toFixed(1)} %`);

@@ -11,7 +11,7 @@ import { type CheckResult, ok, warning } from "../check-result.ts";
 import { cacheStatusOf } from "./misses.ts";
 import type { ObservedUrl } from "./observation.ts";
 
-const RETENTION_SECONDS = configSchema.shape.maxRetentionSeconds.parse(undefined);
+export const RETENTION_SECONDS = configSchema.shape.maxRetentionSeconds.parse(undefined);
 
 /** The TTL in seconds that the route gives the origin's response; 0 if the origin was not contacted. */
 function givenSeconds({ url, plan, direct }: ObservedUrl): number {

@@ -6,6 +6,7 @@
 import { adviceBody, adviceHeading } from "../../../config/runtime/explain/advice.ts";
 import type { Advice } from "../../../config/runtime/explain/advice-schema.ts";
 import { explainCause, generalRemedyOf, isAdvised } from "../../../config/runtime/explain/causes.ts";
+import { isDisagreement } from "../../../edge/sharing/reasons.ts";
 import { mediaTypeOf, type SeenResponse, variesBy } from "../../site/response.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
 import { type Aspect, type ObservedUrl, type SeenVisit, stableValue } from "./observation.ts";
@@ -47,14 +48,12 @@ function lastCauses({ through }: ObservedUrl): string[] {
 /** Whether Meridian is still finding out if the visitors' cookies change the response. */
 export const isBeingCompared = (observed: ObservedUrl): boolean => lastCauses(observed).includes("compared");
 
-const needsHeader = (cause: string): boolean => cause === "fill-differs" || cause === "fill-fails";
-
 /** Whether a URL's misses suggest that the origin's response depends on a request header that fills do not send. */
 export function isMissingHeader(observed: ObservedUrl): boolean {
   const causes = observed.direct[0].length > 0 ? lastCauses(observed) : [];
   const [first, second] = observed.direct.map((visits) => stableValue(visits, ({ body }) => body));
   const guestsDiffer = first !== undefined && second !== undefined && first !== second;
-  return causes.some((cause) => needsHeader(cause) || (guestsDiffer && isAdvised(cause)));
+  return causes.some((cause) => isDisagreement(cause) || (guestsDiffer && isAdvised(cause)));
 }
 
 /** Whether the origin has returned different bodies for two equal requests. */

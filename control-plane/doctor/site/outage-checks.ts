@@ -3,7 +3,6 @@
 // words the reason. Private and bypassed pages are meant to need their origin, and are left out.
 
 import { seconds as asSeconds, toMillis } from "../../../config/runtime/units.ts";
-import { configSchema } from "../../../config/schema/schema.ts";
 import { conflictsOfPageSeconds } from "../../../edge/advice/page-check.ts";
 import type { Directives } from "../../../edge/http/cache-control.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
@@ -13,12 +12,12 @@ import { selectDirectives } from "../../../edge/http/targeted.ts";
 import { routeForUrl } from "../../../edge/request/cache-key.ts";
 import { headersOf, htmlOf, type SeenResponse, sentAt } from "../../site/response.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
+import { RETENTION_SECONDS } from "./lifetimes.ts";
 import { hasHits } from "./misses.ts";
 import type { ObservedUrl } from "./observation.ts";
 import { grouped, type SiteInfo } from "./site-checks.ts";
 
 const CHECK = "site outage";
-const RETENTION_SECONDS = configSchema.shape.maxRetentionSeconds.parse(undefined);
 
 /** A result for each group of pages that an outage would affect alike. */
 export const checkOutage = (info: SiteInfo): CheckResult[] =>

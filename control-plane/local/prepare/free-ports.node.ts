@@ -39,7 +39,7 @@ export class HeldPorts {
       chosen.map(async (port) => {
         const server = this.#held.get(port);
         this.#held.delete(port);
-        if (server !== undefined) await closed(server);
+        await server?.[Symbol.asyncDispose]();
       }),
     );
   }
@@ -58,15 +58,10 @@ async function listenOn(port: number): Promise<Server | undefined> {
   }
 }
 
-async function closed(server: Server): Promise<void> {
-  server.close();
-  await once(server, "close");
-}
-
 /** Binds a port on 127.0.0.1 for a moment. Returns whether that succeeded. */
 export async function isFree(port: number): Promise<boolean> {
   const server = await listenOn(port);
-  if (server !== undefined) await closed(server);
+  await server?.[Symbol.asyncDispose]();
   return server !== undefined;
 }
 

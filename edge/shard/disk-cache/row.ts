@@ -6,6 +6,7 @@
 
 import { hash32, shortHash } from "../../../config/runtime/hash.ts";
 import { memoizedFor } from "../../../config/runtime/memoized.ts";
+import { parseJson } from "../../../config/runtime/parse-json.ts";
 import type { Bytes, EpochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
@@ -115,12 +116,7 @@ export function rowOf({ key, url, vary, variant }: RowKey, entry: Entry, policy:
 
 /** Parses a row's head; undefined if the head is damaged, or has another version of this format. */
 export function parseHead(json: string): RowHead | undefined {
-  let head: RowHead | null;
-  try {
-    head = JSON.parse(json) as RowHead | null;
-  } catch {
-    return undefined;
-  }
+  const head = parseJson(json) as RowHead | null | undefined;
   return head?.v === 2 ? head : undefined;
 }
 

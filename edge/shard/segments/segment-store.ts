@@ -6,8 +6,7 @@ import { namesScriptOrStyle } from "../../../config/runtime/url/script-names.ts"
 import type { Vector } from "../../../control-plane/purge/vector.ts";
 import { isDueForRenewal } from "../../http/build-file.ts";
 import { policyOf } from "../../http/stored-response.ts";
-import type { Entry } from "../../store/entry.ts";
-import { bodyOf } from "../../store/entry.ts";
+import { bodyOf, type Entry } from "../../store/entry.ts";
 import { rowKeyOfSegment, type SegmentLookup } from "../store/shard-store.ts";
 import { type SegmentResult, segmentEntry } from "./segment-response.ts";
 import type { SegmentPorts, WantedSegment } from "./wanted-segment.ts";

@@ -17,7 +17,7 @@ test("a fault is ended only after every call that begins it, even if one of them
     calls.push(path);
   };
   const running = causeFaults({ elapsed: millis(0) } as SteadyClients, {
-    faults: [{ name: "cut", meaning: "", begin: ["/slow", "/fails"], end: ["/heal"] }],
+    faults: [{ name: "cut", begin: ["/slow", "/fails"], end: ["/heal"] }],
     faultFor: seconds(0),
     restFor: seconds(0),
     call,

@@ -101,7 +101,7 @@ test("hashes that fill a gap have entries checked again, although no record chan
 
 test("a purge whose counter is too great for the table still holds", () => {
   const set = small();
-  set.advance({ [HUB]: 2 ** 32 });
+  set.merge({ v: 1, vector: { [HUB]: 2 ** 32 }, records: [] });
   expect(verdictOf(imported(20, set), `${2 ** 32 + 1}`, 2 ** 32)).toBe("hard");
 });
 

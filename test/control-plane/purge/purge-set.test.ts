@@ -139,7 +139,7 @@ describe("an entry is checked against the purges known when its fetch began", ()
     set.apply(purge(HUBS[0], 1, [tag("t")]));
     const version = set.version;
     set.apply(purge(HUBS[0], 1, [tag("t")]));
-    set.advance({ [HUBS[1]]: 1 });
+    set.merge({ v: 1, vector: { [HUBS[1]]: 1 }, records: [] });
     set.merge(set.deltaSince(EMPTY_VECTOR));
     expect(set.version).toBe(version);
     set.apply(purge(HUBS[0], 2, [tag("t")]));
