@@ -1,6 +1,7 @@
 // Starts a local run for a team's tests: on free ports, without distances, and without timeouts
 // (config/runtime/time/waits.ts). Options that cannot be used are refused before anything starts.
 
+import { randomInt } from "node:crypto";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { isRegionId, REGION_IDS } from "../../config/runtime/geo/regions.ts";
@@ -13,11 +14,10 @@ import type { LaunchEvent } from "../local/events.ts";
 import { bindingsOf, type LaunchOptions, launchRun } from "../local/launcher.node.ts";
 import type { Stubs } from "../local/own-code/wiring.node.ts";
 import { DEFAULT_CONFIG, invalidFile, loadConfiguration, ownOrExample } from "../local/prepare/configuration.node.ts";
-import { PortInUse } from "../local/prepare/free-ports.node.ts";
-import type { PortPlan } from "../local/prepare/ports.ts";
+import { HeldPorts, isFree, PortInUse } from "../local/prepare/free-ports.node.ts";
+import { type PortPlan, portPlan, TEST_BLOCKS } from "../local/prepare/ports.ts";
 import { StateFolder } from "../local/state/state-folder.node.ts";
 import type { Control, RunOptions, Started } from "./messages.ts";
-import { claimPorts } from "./port-block.node.ts";
 
 const OPTIONS = ["config", "origin", "regions", "env"] as const satisfies readonly (keyof RunOptions)[];
 
@@ -138,4 +138,27 @@ const defaultsFor = (origin: string): ConfigInput => ({
 /** Prints the launcher's events except its steps to standard error, such as that the origin does not respond. */
 function report(event: LaunchEvent): void {
   if (event.kind !== "step") process.stderr.write(`meridian: ${printable(event.text)}\n`);
+}
+
+// Finds the ports of a run for tests, before it starts, so that its site can be told the control API's address.
+// Invariant: no two runs get the same block, even while their servers are not listening. A process claims a block by
+// listening on its last port, which no run uses, until the process ends.
+
+const claims = new HeldPorts();
+
+/** Claims a block of free ports that this process has not had. Rejects if none is left. */
+async function claimPorts(): Promise<PortPlan> {
+  const first = randomInt(TEST_BLOCKS.count);
+  for (let tried = 0; tried < TEST_BLOCKS.count; tried += 1) {
+    const plan = portPlan(TEST_BLOCKS.first + ((first + tried) % TEST_BLOCKS.count) * TEST_BLOCKS.ports);
+    const { edges, ...others } = plan;
+    try {
+      await claims.hold(plan.control + TEST_BLOCKS.ports - 1, "claim of a test");
+    } catch (error) {
+      if (error instanceof PortInUse) continue;
+      throw error;
+    }
+    if ((await Promise.all([others, edges].flatMap(Object.values).map(isFree))).every(Boolean)) return plan;
+  }
+  throw new Error(`No ports are free: are ${TEST_BLOCKS.count} CDNs running? Stop each.`);
 }

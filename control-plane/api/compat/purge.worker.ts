@@ -6,12 +6,11 @@ import type { TokenRecord } from "../../access/access.ts";
 import { mayPurge } from "../../access/token-limits.ts";
 import { absoluteUrls } from "../../purge/scope.ts";
 import { admit } from "../access/admission.worker.ts";
-import { type Result, refusedFor } from "../problems.ts";
+import { problem, type Result, refusedFor } from "../problems.ts";
 import type { PurgeBody, PurgeRequest } from "../purges/purge-body.ts";
 import { receiptStatus } from "../purges/receipts.ts";
 import { type SubmittedPurge, submitPurge } from "../purges/submit-purge.worker.ts";
 import type { Mount } from "../route.worker.ts";
-import { readWait, type Wait } from "./wait.ts";
 
 /** An accepted purge, with the status and headers that Cloudflare's and Fastly's formats share. */
 export interface CompatiblePurge extends SubmittedPurge {
@@ -65,3 +64,17 @@ const withAllowedSchemes = (request: PurgeRequest, token: TokenRecord): PurgeReq
     return { scope: [...each].find((one) => mayPurge(token, one)) ?? scope, pointer };
   }),
 });
+
+// The header `Meridian-Wait` names the purge state that a call in another CDN's format waits for. The default is
+// `accepted`, as at those CDNs. Their clients have no parameter for waiting longer, but all can send a header.
+
+const STATES = ["accepted", "applied", "complete"] as const;
+
+type Wait = (typeof STATES)[number];
+
+/** Parses `Meridian-Wait`, which defaults to `accepted`. Problem: malformed-field. */
+export function readWait(header: string | undefined): Result<Wait> {
+  const wait = STATES.find((state) => state === (header ?? "accepted").trim().toLowerCase());
+  if (wait !== undefined) return { kind: "value", value: wait };
+  return refusedFor(problem("malformed-field", `Meridian-Wait must be one of ${STATES.join(", ")}`));
+}

@@ -10,9 +10,12 @@ import { mainCauseOf } from "../../../config/runtime/metrics/tops.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { standbyOrigins } from "../../../config/schema/origin-group.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
-import { limitsOf, mayExplain } from "../../access/token-limits.ts";
+import type { TokenRecord } from "../../access/access.ts";
+import { isLimited, limitsOf, mayExplain, readableHosts } from "../../access/token-limits.ts";
 import type { HubState, ReceiptPage } from "../../hub/commands.ts";
+import type { RolloutState } from "../../hub/rollout/messages.ts";
 import { countryNamed } from "../../input/place-names.ts";
+import { sumTraffic, type Traffic } from "../../meter/history.ts";
 import { hubMetrics, purgeMetrics, type ScrapedMetrics } from "../../meter/hub-metrics.ts";
 import { EXPOSITION_TYPE, expose, type RegionMetrics, zeroSeries } from "../../meter/prometheus.ts";
 import { callAll, callHubs, callRegion, splitResults, throwIfAllStopped } from "../nodes.worker.ts";
@@ -25,8 +28,7 @@ import { advisedTops } from "./advice.worker.ts";
 import { drainedBy, hubStates } from "./regions.worker.ts";
 import { statsResponse, withheldOn } from "./stats.ts";
 import { topsResponse, topsSchema } from "./top.ts";
-import { trafficResponse, trafficSchema } from "./traffic.ts";
-import { trafficInfo } from "./traffic.worker.ts";
+import { spansOf, type TrafficInfo, trafficResponse, trafficSchema } from "./traffic.ts";
 
 /** The maximum age of a cached health response: it is public, and must not cost the hub a request each time. */
 const HEALTH_MILLIS = 1_000;
@@ -146,4 +148,37 @@ async function latestPurges(
   const result = await callHubs<ReceiptPage>(ports, ports.ownRegion, { path });
   if (result.kind !== "response") return undefined;
   return { region: result.region, scraped: purgeMetrics(result.body, ports.now()) };
+}
+
+// Gathers the data for `GET /v1/traffic` from every meter and from one hub. Without a hub, only the times of purges and
+// versions are missing.
+
+/** Fetches the traffic of the last `hours` from all regions. For a limited token, meters list only its hosts' URLs. */
+async function trafficInfo(ports: ControlPorts, token: TokenRecord, hours: number): Promise<TrafficInfo> {
+  const only = isLimited(token) ? `&hosts=${encodeURIComponent(readableHosts(token).join())}` : "";
+  const [meters, rollout] = await Promise.all([
+    callAll<Traffic>(ports, ports.meter, { path: `/traffic?hours=${hours}${only}` }),
+    isLimited(token) ? undefined : callHubs<RolloutState>(ports, ports.ownRegion, { path: "/rollout" }),
+  ]);
+  throwIfAllStopped(meters);
+  const { bodies, missing } = splitResults(meters);
+  const traffic = sumTraffic(bodies, ports.now());
+  const regions = meters.flatMap((meter) =>
+    meter.kind === "response" ? [{ ...meter.body, region: meter.region }] : [],
+  );
+  const info = { traffic, regions, missing, sites: configuredSites(ports) };
+  if (rollout?.kind !== "response") return { ...info, purges: [], activations: [] };
+  const { from, spanMillis } = spansOf(traffic, ports.now());
+  const path = `/purge-times?from=${from}&spanMillis=${spanMillis}`;
+  const purges = await callHubs<EpochMillis[]>(ports, rollout.region, { path });
+  return { ...info, purges: purges.kind === "response" ? purges.body : [], activations: rollout.body.activations };
+}
+
+/**
+ * Lists the sites that the configuration names. The aliases' targets come first, so that a local run's own address
+ * leads the list.
+ */
+function configuredSites({ config: { aliases, routes }, localMode }: ControlPorts): string[] {
+  const hosts = [...Object.values(aliases), ...routes.flatMap(({ match }) => match.hosts ?? [])];
+  return hosts.filter((host) => !host.includes("*")).map((host) => `${localMode ? "http" : "https"}://${host}`);
 }

@@ -4,10 +4,11 @@
 
 import type { JSX } from "preact";
 import type { PageControls } from "../controls.ts";
+import { wordingOf } from "../questions.ts";
 import { isLimitedIn, type PageState, trafficIn } from "../state.ts";
 import { accessView } from "./access.browser.tsx";
 import { cachingView } from "./caching.browser.tsx";
-import { submitted } from "./fields.browser.tsx";
+import { Modal, submitted } from "./fields.browser.tsx";
 import { header, wordmark } from "./header.browser.tsx";
 import { cachesPanel } from "./network/caches.browser.tsx";
 import { mapPanel } from "./network/map.browser.tsx";
@@ -18,7 +19,6 @@ import { versionsPanel } from "./network/versions.browser.tsx";
 import { purgeFormPanel } from "./purges/purge-form.browser.tsx";
 import { purgeListPanel } from "./purges/purge-list.browser.tsx";
 import { receiptDialog } from "./purges/receipt.browser.tsx";
-import { questionDialog } from "./question.browser.tsx";
 import { errorsPanel, tailPanel } from "./requests.browser.tsx";
 import { countriesPanel } from "./site/countries.browser.tsx";
 import { endingsPanel } from "./site/endings.browser.tsx";
@@ -127,5 +127,37 @@ function signIn(message: string | undefined, controls: PageControls): JSX.Elemen
         </p>
       </form>
     </main>
+  );
+}
+
+// Asks for confirmation of an action that affects many clients (../questions.ts). The safe answer comes first and has the focus.
+
+function questionDialog(
+  { question, regions = [], lostRegions }: PageState,
+  controls: PageControls,
+): JSX.Element | false {
+  if (question === undefined) return false;
+  const { title, text, yes } = wordingOf(question, regions, lostRegions);
+  const agree = (close: () => void): void => {
+    // The dialog closes first, so that the focus returns to its button before the action changes that button's label.
+    close();
+    controls.confirm(question);
+  };
+  return (
+    <Modal id="question" title={title} onClose={() => controls.dispatch({ kind: "question-closed" })}>
+      {(close) => (
+        <>
+          <p id="question-text">{text}</p>
+          <div class="buttons">
+            <button type="button" onClick={close}>
+              Cancel
+            </button>
+            <button type="button" class="primary" onClick={() => agree(close)}>
+              {yes}
+            </button>
+          </div>
+        </>
+      )}
+    </Modal>
   );
 }
