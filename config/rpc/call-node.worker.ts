@@ -25,3 +25,7 @@ export const callNode = <Result>(node: Node, { path, message, timeoutMillis, aft
     if (response.ok) return response.json<Result>();
     throw new Error(`${path} got the status ${response.status}: ${await response.text()}`);
   });
+
+/** Like `callNode`, where an unreachable node is an expected state: undefined if finding or calling the node fails. */
+export const tryNode = <Result>(nodeOf: () => Node, message: NodeMessage): Promise<Result | undefined> =>
+  Promise.try(() => callNode<Result>(nodeOf(), message)).catch(() => undefined);

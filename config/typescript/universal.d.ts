@@ -24,7 +24,6 @@ declare class URLSearchParams {
   append(name: string, value: string): void;
   delete(name: string): void;
   get(name: string): string | null;
-  getAll(name: string): string[];
   has(name: string): boolean;
   set(name: string, value: string): void;
   sort(): void;

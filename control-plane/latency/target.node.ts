@@ -2,7 +2,7 @@
 // is unusable, the user gets the reason instead of a table without times.
 
 import { LATENCY_LIMITS } from "./limits.ts";
-import type { ProbePlace } from "./places.ts";
+import type { MeasureOptions } from "./measure.node.ts";
 import { Prober } from "./probe.node.ts";
 import { MEASURING_HEADERS } from "./request-headers.ts";
 import type { ProbeFailure } from "./summary.ts";
@@ -19,11 +19,7 @@ export type MeasurementTarget =
   | { readonly kind: "here" }
   | { readonly kind: "unusable"; readonly failure: ProbeFailure };
 
-interface InspectOptions {
-  readonly places?: readonly ProbePlace[];
-  readonly host?: string | undefined;
-  readonly headers?: Readonly<Record<string, string>>;
-}
+type InspectOptions = Partial<Pick<MeasureOptions, "places" | "host" | "headers">>;
 
 /** Places on opposite sides of the earth: Tokyo, Johannesburg, Ashburn. */
 const FAR_APART = ["35.68,139.69", "-26.2,28.05", "39.04,-77.49"];

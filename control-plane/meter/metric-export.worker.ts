@@ -3,7 +3,7 @@
 // misses is in the next message.
 
 import { LIMITS } from "../../config/limits.ts";
-import { callNode } from "../../config/rpc/call-node.worker.ts";
+import { tryNode } from "../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { configOf, deploymentName, nodesOf } from "../../config/rpc/nodes.worker.ts";
 import { post } from "../../config/rpc/telemetry-post.worker.ts";
@@ -114,11 +114,7 @@ export class MetricExport {
   }
 
   async #callHub<Body>(region: RegionId, path: string): Promise<Body | undefined> {
-    try {
-      const request = { path, timeoutMillis: METER_LIMITS.collectTimeoutMillis, after: this.#after };
-      return await callNode<Body>(nodesOf(this.#env).hub(region), request);
-    } catch {
-      return undefined;
-    }
+    const request = { path, timeoutMillis: METER_LIMITS.collectTimeoutMillis, after: this.#after };
+    return tryNode<Body>(() => nodesOf(this.#env).hub(region), request);
   }
 }

@@ -4,25 +4,10 @@
 // commutative, associative and idempotent. Only the purge set decides whether a stored response is valid.
 
 import { unmarked } from "../../config/runtime/http/marked-tag.ts";
-import { type EpochMillis, epochMillis, type Seconds, seconds } from "../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis, seconds } from "../../config/runtime/units.ts";
 import type { MinVersion, PurgeEvent } from "./event.ts";
 import { PURGE_LIMITS } from "./limits.ts";
-import type { HubId } from "./vector.ts";
-
-/** The settle time of one purge. */
-export interface Settle {
-  /** The purge's counter in its hub's log. */
-  readonly counter: number;
-  /** When the hub logged the purge, by that hub's clock. */
-  readonly at: EpochMillis;
-  /** The duration, counted by each node from when it learns of the purge. */
-  readonly seconds: Seconds;
-  /** The condition under which a response is stored despite the settle time. If absent, none is stored. */
-  readonly minVersion?: MinVersion;
-}
-
-/** A scope's settle times by hub, the last to end first. Each hub has at most `PURGE_LIMITS.settlesPerScope`. */
-export type Settles = Readonly<Record<HubId, readonly Settle[]>>;
+import type { Settle, Settles } from "./wire.ts";
 
 /** The version of a response, from its headers. */
 export interface Version {

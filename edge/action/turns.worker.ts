@@ -2,7 +2,7 @@
 // it. **Decided: each visitor's request makes its own call.** One call for several visitors would be lost for all of
 // them if the first one disconnects.
 
-import { callNode } from "../../config/rpc/call-node.worker.ts";
+import { tryNode } from "../../config/rpc/call-node.worker.ts";
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import { nodesOf } from "../../config/rpc/nodes.worker.ts";
 import { after, now } from "../../config/runtime/time/timers.worker.ts";
@@ -55,11 +55,7 @@ export async function takeTurn(
   // Use the configured ring, not the current one: all isolates must call the same shard, even while shards are added.
   const shard = ringOf(config, region).owner(`waiting room ${route.name}`);
   const message: TurnRequest = { room: route.name, perMinute };
-  try {
-    const call = { path: "/turns", message, timeoutMillis: EDGE_LIMITS.turnTimeoutMillis, after };
-    return await callNode<TurnGiven>(nodesOf(env).shard(region, shard), call);
-  } catch {
-    // The visitor waits and tries again: letting everybody in would overload the origin.
-    return undefined;
-  }
+  const call = { path: "/turns", message, timeoutMillis: EDGE_LIMITS.turnTimeoutMillis, after };
+  // Without a response, the visitor waits and tries again: letting everybody in would overload the origin.
+  return tryNode<TurnGiven>(() => nodesOf(env).shard(region, shard), call);
 }

@@ -7,7 +7,7 @@ import { normalizeUrl, partsOfUrl } from "../../config/runtime/url/normal-url.ts
 import type { Route } from "../../config/schema/schema.ts";
 import { routeForUrl } from "../request/cache-key.ts";
 import { advise } from "./advisor.ts";
-import { type ObservedMiss, routeOf } from "./evidence.ts";
+import { type Evidence, type ObservedMiss, routeOf } from "./evidence.ts";
 import { refusalsIn } from "./hazards.ts";
 import { type Exchange, missOf, requestOf } from "./miss.ts";
 
@@ -36,10 +36,7 @@ function hidesCaching({ actions }: Route): boolean {
   return names.some((name) => /^(?:.*-control|expires|vary|set-cookie)$/i.test(name));
 }
 
-export interface ProbedSite {
-  readonly routes: readonly Route[];
-  /** Whether a program is known to purge the site. */
-  readonly isPurged: boolean;
+export interface ProbedSite extends Pick<Evidence, "routes" | "isPurged"> {
   /** What a running CDN knows from visitors' requests: the response of `/v1/top`. */
   readonly traffic?:
     | { readonly advice?: readonly Advice[] | undefined; readonly hazards?: readonly Hazard[] | undefined }

@@ -5,9 +5,8 @@
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Bytes, EpochMillis, Millis, Seconds } from "../../config/runtime/units.ts";
 import type { ControlEvent, MembershipEvent, MinVersion, Scope } from "../../control-plane/purge/event.ts";
-import type { Settles } from "../../control-plane/purge/settle.ts";
 import type { Dot } from "../../control-plane/purge/vector.ts";
-import type { PurgeRecord } from "../../control-plane/purge/wire.ts";
+import type { PurgeRecord, Settles } from "../../control-plane/purge/wire.ts";
 
 /** Types that several messages contain. Each has a format of its own in formats.ts; messages only name it. */
 interface Named {

@@ -1,18 +1,14 @@
 // A tier's record of a response, which can be looked up by its request's id. Shards keep the records of their latest
 // responses in memory. A record has no body and nothing about the client.
 
-import type { EpochMillis, Millis } from "../units.ts";
+import type { Millis } from "../units.ts";
+import type { TailLine } from "./tail.ts";
 
-export interface TracedResponse {
-  readonly requestId: string;
-  readonly at: EpochMillis;
+export interface TracedResponse extends Pick<TailLine, "requestId" | "at" | "method" | "route" | "status"> {
   /** Who responded: an edge to its client, a shard to an edge, or a shield to another shard. */
   readonly tier: "edge" | "shard" | "shield";
-  readonly method: string;
   /** The normalized URL, shortened to `TRACED_CHARACTERS`. */
   readonly url: string;
-  readonly route: string;
-  readonly status: number;
   /** How the request was served and by which tier, as metrics name them. */
   readonly outcome: string;
   readonly by: string;

@@ -4,9 +4,9 @@
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { type MembershipState, NO_MEMBERSHIP_STATE } from "../../membership/membership-state.ts";
-import { joinSettles, type Settles } from "../../purge/settle.ts";
+import { joinSettles } from "../../purge/settle.ts";
 import { covers, EMPTY_VECTOR, type Vector } from "../../purge/vector.ts";
-import type { Base, PurgeRecord } from "../../purge/wire.ts";
+import type { Base, PurgeRecord, Settles } from "../../purge/wire.ts";
 import type { Checkpoint, EventLog, KnownBase } from "./log.ts";
 
 export class BaseCache {

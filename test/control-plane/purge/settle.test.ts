@@ -8,9 +8,10 @@ import type { MinVersion, PurgeEvent, Scope } from "../../../control-plane/purge
 import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
-import { isNewEnough, joinSettles, type Settles } from "../../../control-plane/purge/settle.ts";
+import { isNewEnough, joinSettles } from "../../../control-plane/purge/settle.ts";
 import { SETTLE_SKEW_MILLIS, SettleWindows } from "../../../control-plane/purge/settle-windows.ts";
 import { EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts";
+import type { Settles } from "../../../control-plane/purge/wire.ts";
 
 const HUB = "weur.aaaa";
 const START = Date.UTC(2026, 0, 1);
