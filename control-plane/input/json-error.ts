@@ -1,19 +1,13 @@
 // Finds the first error in a JSON text (RFC 8259), with its position. `JSON.parse` often gives no position, and
 // silently keeps only the last of duplicate keys, which would drop a rule.
 
-export interface JsonError {
-  readonly line: number;
-  readonly column: number;
-  readonly detail: string;
-}
-
 const BLANKS = /[ \t\n\r]*/y;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: JSON allows none in a text.
 const TEXT_PART = /[^"\\\x00-\x1f]+|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4}/y;
 const LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
 /** The first syntax error or duplicate key; undefined if there is none. */
-export function jsonError(text: string): JsonError | undefined {
+export function jsonError(text: string) {
   const scanner = new Scanner(text);
   const detail = scanner.scan();
   if (detail === undefined) return undefined;

@@ -18,19 +18,6 @@ const MIN = { spans: 3, requests: 10 } as const;
  */
 export const HELD_SPANS = 96;
 
-/** Requests that waited in an origin's queue in the last minute, and their mean wait. */
-export interface Held {
-  readonly requests: number;
-  readonly waitMillis: number;
-}
-
-/** An origin for which requests keep queueing, with separate figures for crawlers and all other clients. */
-export interface HeldOrigin {
-  readonly origin: string;
-  readonly visitors: Held;
-  readonly crawlers: Held;
-}
-
 export const lastMinuteOf = <Span extends Pick<HeldSpan, "at">>(spans: readonly Span[], now: EpochMillis): Span[] =>
   spans.filter(({ at }) => now - at < RECENT_MILLIS);
 
@@ -56,14 +43,15 @@ export function addHeld(
   return spans.slice(-HELD_SPANS);
 }
 
-function heldIn(spans: readonly HeldSpan[]): Held {
+/** Requests that waited in an origin's queue in the last minute, and their mean wait. */
+function heldIn(spans: readonly HeldSpan[]) {
   const sum = (name: "requests" | "seconds"): number => spans.reduce((all, span) => all + span[name], 0);
   const requests = sum("requests");
   return { requests, waitMillis: requests === 0 ? 0 : Math.round((1_000 * sum("seconds")) / requests) };
 }
 
 /** Returns the origins with a lasting queue, given the records of all regions. */
-export function heldOriginsOf(spans: readonly HeldSpan[], now: EpochMillis): HeldOrigin[] {
+export function heldOriginsOf(spans: readonly HeldSpan[], now: EpochMillis) {
   return [...Map.groupBy(lastMinuteOf(spans, now), ({ origin }) => origin)]
     .filter(([, own]) => new Set(own.map(({ at }) => at)).size >= MIN.spans && heldIn(own).requests >= MIN.requests)
     .map(([origin, own]) => ({

@@ -11,13 +11,6 @@ import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 const SPAN_MILLIS = 60_000;
 const RECENT_MILLIS = 600_000;
 
-/** The attempts to resize an image that failed for one reason in the last ten minutes. */
-export interface OriginalImages {
-  /** The reason, as `Cache-Status` spells it. */
-  readonly reason: string;
-  readonly attempts: number;
-}
-
 const recentOf = (spans: readonly ImageSpan[], now: EpochMillis): ImageSpan[] =>
   spans.filter(({ at }) => now - at < RECENT_MILLIS);
 
@@ -46,7 +39,7 @@ export function addImageSpans(
 }
 
 /** Sums all regions' failures to resize by reason, the most frequent first. */
-export function originalImagesOf(spans: readonly ImageSpan[], now: EpochMillis): OriginalImages[] {
+export function originalImagesOf(spans: readonly ImageSpan[], now: EpochMillis) {
   return [...Map.groupBy(recentOf(spans, now), ({ reason }) => reason)]
     .map(([reason, own]) => ({ reason, attempts: own.reduce((sum, { attempts }) => sum + attempts, 0) }))
     .sort((a, b) => b.attempts - a.attempts);

@@ -32,13 +32,6 @@ const USUAL_LASTS_MILLIS = 86_400_000;
  */
 export const TIMED_ORIGINS = 32;
 
-/** The mean times of an origin's pages: in the last minute, and usually. */
-export interface SlowOrigin {
-  readonly origin: string;
-  readonly pageMillis: number;
-  readonly usualPageMillis: number;
-}
-
 type Usual = PageWaits["usual"];
 
 const countOf = ({ buckets }: Distribution): number => buckets.reduce((sum, count) => sum + count, 0);
@@ -85,7 +78,7 @@ export function addPageWaits(
  * Returns the origins that are slow across all regions. An origin's usual time comes from the region that has timed
  * most of its pages.
  */
-export function slowOriginsOf(waits: readonly PageWaits[], now: EpochMillis): SlowOrigin[] {
+export function slowOriginsOf(waits: readonly PageWaits[], now: EpochMillis) {
   return [...Map.groupBy(waits, ({ origin }) => origin)].flatMap(([origin, regions]) => {
     const spans = regions.flatMap((region) => lastMinuteOf(region.recent, now)).map(({ times }) => times);
     const times = spans.reduce<Distribution | undefined>(addDistributions, undefined);

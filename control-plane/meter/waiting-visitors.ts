@@ -16,14 +16,6 @@ export const WAITING_SPANS = 72;
 /** Every counted request has passed the first of the durations, so that one has each request once. */
 const MIN_SECONDS = Number(LABEL_VALUES.seconds[0]);
 
-/** In the last minute, `requests` had no response after `minSeconds`, and at least one none after `maxSeconds`. */
-export interface AwaitedOrigin {
-  readonly origin: string;
-  readonly requests: number;
-  readonly minSeconds: number;
-  readonly maxSeconds: number;
-}
-
 const spanOf = (at: EpochMillis): number => Math.floor(at / SPAN_MILLIS);
 
 /** Adds newly reported waits to the records in `before`. Drops records older than a minute. */
@@ -49,7 +41,7 @@ export function addWaiting(
 }
 
 /** Returns the origins for which visitors are waiting, given the records of all regions. */
-export function awaitedOriginsOf(spans: readonly WaitingSpan[], now: EpochMillis): AwaitedOrigin[] {
+export function awaitedOriginsOf(spans: readonly WaitingSpan[], now: EpochMillis) {
   return [...Map.groupBy(lastMinuteOf(spans, now), ({ origin }) => origin)].flatMap(([origin, own]) => {
     const requests = own.reduce((sum, span) => sum + (span.seconds === MIN_SECONDS ? span.requests : 0), 0);
     if (requests === 0 || own.every(({ at }) => now - at >= PRESENT_MILLIS)) return [];

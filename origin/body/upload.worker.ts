@@ -10,11 +10,6 @@ import type { UploadBuffering, UploadState } from "../ports.ts";
 import { MinimumRate } from "./minimum-rate.ts";
 import { type ReadAhead, type ReadTimeout, readAhead } from "./read-ahead.ts";
 
-export interface WatchedUpload {
-  readonly body: ReadableStream<Uint8Array>;
-  state(): UploadState;
-}
-
 export interface UploadWatch {
   /** The value of `Content-Length`, if the client sent one. */
   readonly contentLength: string | null;
@@ -27,10 +22,7 @@ const announcedLength = (contentLength: string | null | undefined): number | und
   /^[0-9]{1,15}$/.test(contentLength ?? "") ? Number(contentLength) : undefined;
 
 /** Wraps `source` in a stream whose progress is watched. */
-export function watchUpload(
-  source: ReadableStream<Uint8Array>,
-  { contentLength, stop, after }: UploadWatch,
-): WatchedUpload {
+export function watchUpload(source: ReadableStream<Uint8Array>, { contentLength, stop, after }: UploadWatch) {
   const length = announcedLength(contentLength);
   const reader = source.getReader();
   const minimumRate = new MinimumRate();

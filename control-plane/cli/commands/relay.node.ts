@@ -33,28 +33,24 @@ export function register(program: Command, terminal: Terminal = processTerminal(
 
 async function relay(options: Options, command: Command, terminal: Terminal): Promise<void> {
   const addresses = readAddresses(options, command);
-  const client = connect(command, options, terminal);
+  await using client = connect(command, options, terminal);
   const { endpoint } = client;
-  try {
-    if (endpoint.token === undefined && endpoint.access?.clientId === undefined) {
-      command.error(
-        "error: give a token with the scope purge in MERIDIAN_TOKEN or --token, or start the local run first",
-      );
-    }
-    const frontDoor = localSite(client.api, terminal.folder);
-    const running = await startRelay({
-      ...addresses,
-      endpoint: { ...endpoint, proxy: proxyFor(client.api)?.host },
-      frontDoor: frontDoor && new URL(frontDoor).host,
-      state: options.state ?? defaultState(terminal.environment),
-      log: (event) => terminal.out(lineOf(event, new Date().toISOString(), options.json ? "json" : "text")),
-    });
-    await new Promise<void>((resolve) => terminal.onInterrupt(resolve));
-    await running.stop();
-    terminal.exit(EXIT.done);
-  } finally {
-    await client.close();
+  if (endpoint.token === undefined && endpoint.access?.clientId === undefined) {
+    command.error(
+      "error: give a token with the scope purge in MERIDIAN_TOKEN or --token, or start the local run first",
+    );
   }
+  const frontDoor = localSite(client.api, terminal.folder);
+  const running = await startRelay({
+    ...addresses,
+    endpoint: { ...endpoint, proxy: proxyFor(client.api)?.host },
+    frontDoor: frontDoor && new URL(frontDoor).host,
+    state: options.state ?? defaultState(terminal.environment),
+    log: (event) => terminal.out(lineOf(event, new Date().toISOString(), options.json ? "json" : "text")),
+  });
+  await new Promise<void>((resolve) => terminal.onInterrupt(resolve));
+  await running.stop();
+  terminal.exit(EXIT.done);
 }
 
 function readAddresses({ listen = DEFAULT_LISTEN, site = [] }: Options, command: Command) {

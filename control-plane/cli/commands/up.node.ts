@@ -197,13 +197,8 @@ function untilStopped(): Promise<void> {
   return wanted;
 }
 
-interface ChosenRegions {
-  readonly regions: readonly RegionId[];
-  readonly notice?: string;
-}
-
 /** The regions to run: those of `--regions` (configured or not), or else as many configured ones as fit into memory. */
-function chooseRegions(config: Config, wanted: readonly RegionId[] | undefined, running = 0): ChosenRegions {
+function chooseRegions(config: Config, wanted: readonly RegionId[] | undefined, running = 0) {
   if (wanted !== undefined) return { regions: wanted };
   // Memory of running regions counts as available, because a restart frees it.
   const available = bytes(usableMemory() + running * REGION_BYTES);

@@ -29,14 +29,8 @@ export interface TrialUpload {
   readonly services: readonly ServiceBinding[];
 }
 
-export interface UploadedTrial {
-  readonly hosts: TrialNames;
-  readonly version: string;
-  readonly adminToken: string;
-}
-
 /** Uploads a trial. Returns undefined if wrangler has failed, which prints its own reason. */
-export async function uploadTrial(trial: TrialUpload, say: (line: string) => void): Promise<UploadedTrial | undefined> {
+export async function uploadTrial(trial: TrialUpload, say: (line: string) => void) {
   const { names, input, services } = trial;
   say(`Step 1 of 3: creating ${names.control}.`);
   const controlScript = await bundleWorker(moduleFile("edge/trial/control.worker.ts"));

@@ -33,17 +33,12 @@ const BY_COVERAGE: readonly RegionId[] = [
   "apac-ne",
 ];
 
-export interface RegionCount {
-  readonly regions: readonly RegionId[];
-  readonly leftOut: readonly RegionId[];
-}
-
 /** Picks as many `configured` regions as fit into `available` memory, at least one. The result keeps their order. */
 export function regionsThatFit(
   configured: readonly RegionId[],
   available: Bytes,
   memoryMiB: number = LIMITS.memoryMiB.default,
-): RegionCount {
+) {
   const regionBytes = REGION_BYTES + (memoryMiB - LIMITS.memoryMiB.default) * MiB;
   const room = Math.max(1, Math.floor((available - LAUNCHER_BYTES - SPARE_BYTES) / regionBytes));
   const chosen = new Set(BY_COVERAGE.filter((region) => configured.includes(region)).slice(0, room));

@@ -8,16 +8,11 @@ import { MiB } from "../../../config/runtime/units.ts";
 /** A log is full at this size: tens of thousands of lines. */
 export const LOG_BYTES = 4 * MiB;
 
-interface OpenLog {
-  readonly descriptor: number;
-  readonly size: number;
-}
-
 /**
  * Opens a log for appending, readable by its owner only, and rotates it if it is full. Undefined on failure. `written`
  * is its size including the caller's pending writes.
  */
-export function openLog(path: string, written = 0): OpenLog | undefined {
+export function openLog(path: string, written = 0) {
   try {
     const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
     const isFull = Math.max(size, written) >= LOG_BYTES;
