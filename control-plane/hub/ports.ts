@@ -9,7 +9,6 @@ import type { Vector } from "../purge/vector.ts";
 import type {
   ApplyRequest,
   ApplyResponse,
-  AwaitRequest,
   AwaitResponse,
   DryRunRequest,
   DryRunResponse,
@@ -18,6 +17,7 @@ import type {
 } from "../purge/wire.ts";
 import type { LogLimits } from "./log/compaction.ts";
 import type { EventLog } from "./log/log.ts";
+import type { AwaitRequest } from "./messages.ts";
 import type { CountsByRegion } from "./rollout/canary.ts";
 import type { Usable } from "./rollout/messages.ts";
 

@@ -9,11 +9,11 @@ import {
   PAST_MILLIS,
   type PastFound,
   type PastKind,
-  type PastRequest,
   type PastSearch,
   pastKindOf,
   RequestSample,
 } from "../../config/runtime/metrics/past-requests.ts";
+import type { PastRequest } from "../../config/runtime/metrics/push-schemas.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { MINUTE_MILLIS } from "./history.ts";

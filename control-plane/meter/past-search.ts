@@ -9,10 +9,10 @@ import {
   type PastFound,
   type PastGroup,
   type PastKind,
-  type PastRequest,
   type PastSearch,
   pastKindOf,
 } from "../../config/runtime/metrics/past-requests.ts";
+import type { PastRequest } from "../../config/runtime/metrics/push-schemas.ts";
 import { matchesFilter, type TailFilter } from "../../config/runtime/metrics/tail.ts";
 import { type EpochMillis, epochMillis, instant } from "../../config/runtime/units.ts";
 import { MINUTE_MILLIS } from "./history.ts";

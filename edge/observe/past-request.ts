@@ -8,7 +8,7 @@
 import { networkOf } from "../../config/runtime/geo/ip-network.ts";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { MASK, maskedPath } from "../../config/runtime/metrics/masked-url.ts";
-import type { PastRequest } from "../../config/runtime/metrics/past-requests.ts";
+import type { PastRequest } from "../../config/runtime/metrics/push-schemas.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import type { RequestRecord } from "./record.ts";
 

@@ -232,8 +232,6 @@ export const explanationShape = z.strictObject({
 export type Explanation = Frozen<Omit<z.output<typeof explanationShape>, "recentCause" | "advice">>;
 /** A region that may serve the explained request, and the reason for its rank. */
 export type ExplainedRegion = Explanation["regions"][number];
-/** A region that gets no requests for a URL, and why. */
-export type ExcludedRegion = NonNullable<Explanation["excluded"]>[number];
 export type EdgeTier = NonNullable<Explanation["edge"]>;
 export type ReplicaChoice = NonNullable<Explanation["replicas"]>;
 /** What one region has stored for a URL now. */

@@ -4,17 +4,8 @@
 // how many requests it stands, whichever of them has thinned it.
 
 import { type EpochMillis, epochMillis } from "../units.ts";
-import type { TailFilter, TailLine } from "./tail.ts";
-import type { TracedResponse } from "./traced-response.ts";
-
-export interface PastRequest extends TailLine, Pick<TracedResponse, "by" | "cacheStatus" | "timings"> {
-  readonly scheme: string;
-  readonly agent?: string | undefined;
-  readonly etag?: string | undefined;
-  /** When the origin sent or last confirmed a cached response. */
-  readonly fetchedAt?: EpochMillis | undefined;
-  readonly weight: number;
-}
+import type { PastRequest } from "./push-schemas.ts";
+import type { TailFilter } from "./tail.ts";
 
 export const PAST_MILLIS = 7 * 86_400_000;
 

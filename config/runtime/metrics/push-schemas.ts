@@ -3,7 +3,8 @@
 
 import * as z from "zod";
 import type { Frozen } from "../frozen.ts";
-import { epochMillis } from "../units.ts";
+import { epochMillis, millis } from "../units.ts";
+import { HIT_SOURCES } from "./hit-source.ts";
 import { LABEL_VALUES } from "./metric-catalogue.ts";
 
 export const values = z.record(z.string(), z.number());
@@ -119,4 +120,40 @@ export const popularUrl = z.object({
   /** The response's media type, if it is the same for all visitors. */
   type: z.string().optional(),
   isImmutable: z.literal(true).optional(),
+});
+
+/** A request that a meter stores for `meridian logs` (past-requests.ts). */
+export type PastRequest = Frozen<z.output<typeof pastRequest>>;
+const timing = z.number().transform(millis).exactOptional();
+const optionalText = z.string().exactOptional();
+export const pastRequest = z.object({
+  requestId: z.string(),
+  at: instant,
+  /** The time until the response's headers. */
+  took: z.number().transform(millis),
+  method: z.string(),
+  scheme: z.string(),
+  /** Host with its port, as the client wrote it. */
+  host: z.string(),
+  /** Path and query, shortened to `LIMITS.tailPathCharacters`. */
+  path: z.string(),
+  route: z.string(),
+  status: z.int(),
+  /** How the request was served, as metrics name it: `hit`, `miss`, `bypass` and so on. */
+  outcome: z.string(),
+  by: z.string(),
+  /** Where a hit was served; absent for other outcomes. */
+  hitFrom: z.enum(HIT_SOURCES).exactOptional(),
+  /** Why the request missed or was refused: a cause as in `meridian top`, or an error's code. Absent for hits. */
+  cause: optionalText,
+  /** The client's network, or its address if the configuration says so. Absent on routes with `residency`. */
+  client: optionalText,
+  country: optionalText,
+  agent: optionalText,
+  etag: optionalText,
+  /** When the origin sent or last confirmed a cached response. */
+  fetchedAt: instant.exactOptional(),
+  cacheStatus: z.array(z.string()),
+  timings: z.object({ route: timing, shard: timing, shield: timing, origin: timing }),
+  weight: z.number().min(1),
 });

@@ -5,32 +5,14 @@
 //   API --(/tail, every second)--> meter --(/watch, every five seconds)--> shards --(each response's metadata)--> edges
 //   edges --(/lines, at most once a second)--> meter --(response to the next /tail)--> API --> listener
 
-import type { EpochMillis, Millis } from "../units.ts";
-import type { HitSource } from "./hit-source.ts";
+import type { Millis } from "../units.ts";
+import type { PastRequest } from "./push-schemas.ts";
 
 /** A request to which an edge has responded. */
-export interface TailLine {
-  readonly at: EpochMillis;
-  readonly requestId: string;
-  readonly method: string;
-  /** Host with its port, as the client wrote it. */
-  readonly host: string;
-  /** Path and query, shortened to `LIMITS.tailPathCharacters`. */
-  readonly path: string;
-  readonly status: number;
-  /** How the request was served, as metrics name it: `hit`, `miss`, `bypass` and so on. */
-  readonly outcome: string;
-  /** Where a hit was served; absent for other outcomes. */
-  readonly hitFrom?: HitSource;
-  /** Why the request missed or was refused: a cause as in `meridian top`, or an error's code. Absent for hits. */
-  readonly cause?: string;
-  readonly route: string;
-  /** The time until the response's headers. */
-  readonly took: Millis;
-  /** The client's network, or its address if the configuration says so. Absent on routes with `residency`. */
-  readonly client?: string;
-  readonly country?: string;
-}
+export type TailLine = Omit<
+  PastRequest,
+  "scheme" | "by" | "agent" | "etag" | "fetchedAt" | "cacheStatus" | "timings" | "weight"
+>;
 
 /**
  * Selects the requests that `meridian tail` shows. All conditions must hold, and a list matches if any of its values

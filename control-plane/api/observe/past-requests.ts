@@ -10,9 +10,9 @@ import {
   DIMENSIONS,
   mergedGroups,
   type PastFound,
-  type PastRequest,
   type PastSearch,
 } from "../../../config/runtime/metrics/past-requests.ts";
+import type { PastRequest } from "../../../config/runtime/metrics/push-schemas.ts";
 import { instant } from "../../../config/runtime/units.ts";
 import { listOf, requestLineSchema, tailQuerySchema } from "./tail.ts";
 

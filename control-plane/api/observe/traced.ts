@@ -4,7 +4,7 @@ import * as z from "zod";
 import { adviceListSchema } from "../../../config/runtime/explain/advice-schema.ts";
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
-import type { PastRequest } from "../../../config/runtime/metrics/past-requests.ts";
+import type { PastRequest } from "../../../config/runtime/metrics/push-schemas.ts";
 import type { TracedResponse } from "../../../config/runtime/metrics/traced-response.ts";
 import { instant } from "../../../config/runtime/units.ts";
 import type { TokenRecord } from "../../access/access.ts";

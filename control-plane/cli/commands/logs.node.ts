@@ -68,9 +68,8 @@ async function logs(command: Command, terminal: Terminal): Promise<void> {
     order: slowest && "slowest",
     limit: limit?.toString(),
   } as const;
-  const client = connect(command, options, terminal);
+  await using client = connect(command, options, terminal);
   const result = await client.call(ROUTES.pastRequests, { query });
-  await client.close();
   if (result.kind === "failed") return fail(result.failure, options, terminal);
   const found = result.value;
   if (options.json) terminal.out(JSON.stringify(found));

@@ -9,9 +9,9 @@
 import { setLatest } from "../../../config/runtime/set-latest.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { type Dot, formatDot } from "../../purge/vector.ts";
-import type { Completion } from "../../purge/wire.ts";
 import { HUB_LIMITS } from "../limits.ts";
 import type { EventLog } from "../log/log.ts";
+import type { Completion } from "../messages.ts";
 
 export class Completions {
   readonly #log: EventLog;
