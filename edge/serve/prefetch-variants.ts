@@ -6,9 +6,11 @@
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE, destinationOf } from "../../config/runtime/http/browser-headers.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Route } from "../../config/schema/schema.ts";
+import { isCredential } from "../http/credentials.ts";
 import { HeadersList } from "../http/headers-list.ts";
 import { policyOf, type StoredResponse } from "../http/stored-response.ts";
 import { ownNames, varyOf } from "../http/vary.ts";
+import { EDGE_LIMITS } from "../limits.ts";
 import type { Admitted } from "../request/admit.ts";
 import { shareabilityOf } from "../sharing/suitability.ts";
 import { visitorOf } from "../sharing/visitor.ts";
@@ -58,4 +60,25 @@ export function browserVariants(route: Route, response: HeadersList): BrowserVar
   const mobile = route.key.device ? desktop.map((headers) => ({ ...headers, "sec-ch-ua-mobile": "?1" })) : [];
   const others = desktop.filter(({ accept }) => accept !== FIRST_VARIANT.accept || onlyLanguage !== undefined);
   return { requests: [...others, ...mobile], onlyLanguage };
+}
+
+// Decides which of its caller's request headers a prefetch may send: only those in the route's variants or key.
+// Any other header would be dropped, or with `forward: "all"` shape the response that every visitor gets.
+// Cookies and credentials are refused even in the key, so that a prefetch never acts as a user.
+// A refusal names the header, and never its value.
+
+const selects = (route: Route, name: string): boolean =>
+  ownNames(route).includes(name) || route.key.headers.some((keyed) => keyed.toLowerCase() === name);
+
+/** Why a prefetch may send `headers` on none of `routes`; undefined if each header suits one of them. */
+export function whyNotSent(headers: VariantHeaders, routes: readonly Route[]): string | undefined {
+  const where = routes.length === 1 ? `the route ${routes[0]?.name}` : "any route";
+  for (const [name, value] of Object.entries(headers)) {
+    if (name === "cookie" || isCredential(name)) return `a prefetch sends no cookie or credential, so omit ${name}`;
+    if (!routes.some((route) => selects(route, name)))
+      return `${name} is not in variantHeaders or key.headers of ${where}. List it there, or omit it`;
+    if (value.length > EDGE_LIMITS.selectingCharacters)
+      return `${name} is longer than ${EDGE_LIMITS.selectingCharacters} characters, so its response would not be cached`;
+  }
+  return undefined;
 }

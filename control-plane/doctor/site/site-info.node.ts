@@ -6,6 +6,7 @@
 
 import * as z from "zod";
 import { originKind } from "../../../config/deployment/platform-settings.ts";
+import { coversHost } from "../../../config/deployment/public-routes.ts";
 import { PROBE_HEADER } from "../../../config/runtime/metrics/measuring-agent.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { isLoopback } from "../../../config/runtime/url/loopback.ts";
@@ -30,7 +31,6 @@ import { withoutSecrets } from "./login-cookie.ts";
 import { checkForms } from "./login-origin.ts";
 import { ACCESS_ADVICE, ACCESS_REFUSALS, isServedElsewhere, type ObservedUrl, type UrlPlan } from "./observation.ts";
 import { credentialsOf, MIN_CREDENTIAL_LENGTH, mayLogIn, secretsIn } from "./origin-credentials.ts";
-import { passwordSecret } from "./password.ts";
 import { checkQuirks } from "./quirk-checks.ts";
 import type { SiteInfo } from "./site-checks.ts";
 import { visitorHeadersFor } from "./visitor-headers.ts";
@@ -327,3 +327,19 @@ const inFile = ({ configuration }: SiteSources): Origin[] =>
 const mayGetSecret = ({ url, secretHeader }: Origin, sources: SiteSources): boolean =>
   sources.run !== undefined ||
   inFile(sources).some((own) => own.url === url && own.secretHeader?.secret === secretHeader?.secret);
+
+// The password with which the doctor's visitors pass `actions.password`. It comes from an environment variable.
+// Invariant: the configuration file names that variable, so a remote API cannot select any other.
+
+/**
+ * The name of the secret with the password for a route and host in the configuration `file`. The route's password
+ * overrides the site's.
+ */
+function passwordSecret(file: Config, routeName: string, host: string): string | undefined {
+  const route = file.routes.find(({ name }) => name === routeName);
+  const layers = route && layersOf(route);
+  const names = [host, ...(Object.hasOwn(file.aliases, host) ? [file.aliases[host] as string] : [])];
+  const covers = (pattern: string): boolean => names.some((name) => coversHost({ pattern }, name));
+  return [layers?.route.password, layers?.site.password].find((rule) => rule && (rule.hosts?.some(covers) ?? true))
+    ?.secret;
+}
