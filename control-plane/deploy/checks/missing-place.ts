@@ -6,18 +6,11 @@ import { REGIONS } from "../../../config/runtime/geo/regions.ts";
 import { shieldedOrigins } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 
-/** A warning about an origin without a `place`. `detail` continues a sentence that begins with `path`. */
-export interface MissingPlace {
-  readonly path: string;
-  readonly detail: string;
-  readonly remedy: { readonly advice: string; readonly lines: readonly string[] };
-}
-
 /**
  * Lists the origins that lack `place` and `shield`, if several regions could be their shield. An origin that is a
- * Worker is left out, because it runs wherever it is called.
+ * Worker is left out, because it runs wherever it is called. `detail` continues a sentence that begins with `path`.
  */
-export const missingPlaces = (config: Config, settings: PlatformSettings = {}): MissingPlace[] =>
+export const missingPlaces = (config: Config, settings: PlatformSettings = {}) =>
   shieldedOrigins(config).flatMap(({ name, origin, regions: [shield] }) => {
     if (origin.place !== undefined || origin.shield !== undefined || originKind(name, settings) === "worker") return [];
     const detail =
