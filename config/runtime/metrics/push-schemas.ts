@@ -9,7 +9,7 @@ import { LABEL_VALUES } from "./metric-catalogue.ts";
 
 export const values = z.record(z.string(), z.number());
 const texts = z.array(z.string());
-export const instant = z.number().transform(epochMillis);
+const instant = z.number().transform(epochMillis);
 const count = z.number().min(0);
 
 /** The record of similar requests for one URL that missed the cache and got the same caching headers. */
