@@ -8,7 +8,7 @@ export interface Request {
   /** The path and query, exactly as written. */
   readonly target: string;
   readonly headers: HeaderRecord;
-  /** The visitor's address. An origin learns it from `X-Forwarded-For`, so a cache can withhold it. */
+  /** The visitor's address. An origin learns it from `X-Forwarded-For`, so a cache can withhold it, as a fill does. */
   readonly address?: string | undefined;
   /** The visitor's country. An origin learns it from `Meridian-Country`. */
   readonly country?: string | undefined;

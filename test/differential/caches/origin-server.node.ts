@@ -5,6 +5,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { brotliCompressSync, constants, gzipSync, zstdCompressSync } from "node:zlib";
+import { STRANGER_ADDRESS } from "../../../edge/request/forwarded.ts";
 import type { Origin } from "../origin.ts";
 import { seedIn } from "../sites/site.ts";
 import { headersOf } from "./client.node.ts";
@@ -39,7 +40,7 @@ async function respond(origin: Origin, incoming: IncomingMessage, outgoing: Serv
     method: incoming.method ?? "",
     target: incoming.url ?? "",
     headers: requestHeaders,
-    address: requestHeaders["x-forwarded-for"]?.split(",")[0],
+    address: requestHeaders["x-forwarded-for"]?.split(",", 1).find((address) => address !== STRANGER_ADDRESS),
     country: requestHeaders["meridian-country"],
   });
   await sleep(origin.site.delayMillis);
