@@ -20,6 +20,7 @@ async function siteWith(options: ConstructorParameters<typeof ImageSite>[1] = {}
   return site;
 }
 
+const DAY = 86_400_000;
 const SIZE = "/a.jpg?w=640";
 const [OLD, NEW] = ["640 image/webp old", "640 image/webp new"];
 const SITE = "https://www.site.test";
@@ -32,6 +33,19 @@ describe("a size", () => {
     expect([...new Set(all.map(({ text }) => Number.parseInt(text, 10)))]).toEqual([384, 640, 828, 1200, 1920]);
     expect(site.source.statuses).toEqual([200, 200]);
     expect(site.service).toMatchObject({ calls: 5, mostAtOnce: 2 });
+  });
+
+  test("of a deleted picture ends with its original's retention, however late it was made", async () => {
+    let status = 200;
+    const site = await siteWith({
+      pageAt: () => ({ status, cacheControl: status === 200 ? "max-age=31536000" : "no-store" }),
+    });
+    for (const _ of [1, 2]) await site.image(SIZE);
+    status = 404;
+    await site.pass(6 * DAY);
+    expect((await site.image("/a.jpg?w=1200")).status).toBe(200);
+    await site.pass(1.1 * DAY);
+    expect((await site.image("/a.jpg?w=1200")).status).toBe(404);
   });
 
   test("follows Accept, and leaves downloads, hashes and pages alone", async () => {
