@@ -1,6 +1,6 @@
 // Each shard's share of a region's keys, and the share that a change of weights moves. Keys hash evenly to slots, so
 // both are counted over all slots of the real ring. They differ slightly from the weights' own proportions.
-// A count takes milliseconds for a few shards, and longer for hundreds, so no request of a Worker makes one.
+// A count takes milliseconds for a few shards, and longer for hundreds, so never make one while serving a request.
 
 import type { RegionId } from "./geo/regions.ts";
 import { ownerOf, SLOT_BITS, seedsOf } from "./ring-slots.ts";

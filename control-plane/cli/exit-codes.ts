@@ -12,13 +12,13 @@ export const EXIT = {
   partial: 3,
   /** `latency --fail-if`: slower than allowed. */
   slower: 4,
-  /**
-   * Codes 5 to 8 are for `latency`: the address does not respond, its TLS fails, its certificate is invalid, or it only
-   * redirects.
-   */
+  /** `latency`: the address does not respond. */
   unreachable: 5,
+  /** `latency`: the TLS handshake fails. */
   tls: 6,
+  /** `latency`: the certificate is invalid. */
   certificate: 7,
+  /** `latency`: the address only redirects. */
   redirects: 8,
 } as const;
 

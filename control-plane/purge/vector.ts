@@ -1,4 +1,4 @@
-// Order without clocks: a dot identifies one event of one hub, and a vector lists the events known without gaps.
+// Version vectors: a dot identifies one event of one hub, and a vector lists the events known without gaps.
 // Joining vectors takes maxima, so it is commutative, associative and idempotent: loss, repetition and order of
 // messages do not matter.
 

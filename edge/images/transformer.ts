@@ -1,6 +1,6 @@
 // Runs a shard's transformations, a few at a time, within the day's limit (billed-sizes.ts) and the isolate's memory.
 // Invariant: a job keeps its original only while it has memory for it, also in the queue. Without memory it drops the
-// original, waits, and requests it again. All shards of an isolate check the same count, so their number does not matter.
+// original, waits, and requests it again. All shards of an isolate share one memory budget.
 
 import { shortHash } from "../../config/runtime/hash.ts";
 import { IMAGES_BINDING } from "../../config/runtime/platform/images-binding.ts";
@@ -43,7 +43,7 @@ interface TransformerPorts {
   readonly digest: (bytes: Uint8Array) => string;
   readonly disk: Disk;
   readonly connections: Connections | undefined;
-  /** The used and free memory of the isolate's flights. */
+  /** The used and free memory of the isolate's fetches in flight. */
   readonly memory: Pick<FlightMemory, "held" | "free">;
   readonly hold: Hold;
   readonly now: () => EpochMillis;
@@ -60,7 +60,7 @@ interface Job {
   readonly rank: number | undefined;
 }
 
-/** Why an image was not transformed. */
+/** Why an image was not transformed. `not-asked`: it may be lossless, and the request names no width. */
 export type Untransformed = "not-asked" | "too-large" | "per-day" | "failed" | "slow";
 
 /**
@@ -170,6 +170,7 @@ export class Transformer {
     return true;
   }
 
+  /** Undefined if the original does not fit into the free memory. */
   async #transform(job: Job, claim: Claim): Promise<Result | undefined> {
     const bytes = await this.#read(job, claim);
     if (bytes === undefined || typeof bytes === "string") return bytes;
@@ -199,7 +200,9 @@ export class Transformer {
     };
     if ((length ?? 0) > maxBytes) return drop("too-large");
     if (isLate(claim)) return drop("slow");
-    for (const limit of length === undefined ? [Math.max(USUAL_BYTES, claim.reserved), maxBytes] : [length]) {
+    // Without a known length, try the usual size first, and then the largest.
+    const sizesToTry = length === undefined ? [Math.max(USUAL_BYTES, claim.reserved), maxBytes] : [length];
+    for (const limit of sizesToTry) {
       if (!this.#reserve(claim, limit)) return drop();
       if (body.kind === "stream") body = await gathered(body, limit, claim.left(), this.#ports.after);
       if (body.kind === "bytes") return body.bytes;

@@ -27,16 +27,16 @@ const PATTERN = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(?:-.
  */
 export function traceOf(incoming: string | null | undefined, requestId: string, percent = 100): TraceContext {
   const [, version, traceId, parentId, flags] = PATTERN.exec(incoming ?? "") ?? [];
-  if (version === undefined || version === "ff" || isZero(traceId) || isZero(parentId)) {
+  if (version === undefined || version === "ff" || !isValidId(traceId) || !isValidId(parentId)) {
     return { traceId: requestId, flags: drawOf(requestId) < percent / 100 ? 1 : 0 };
   }
   return { traceId, parentId, flags: Number.parseInt(flags ?? "0", 16) & 3 };
 }
 
 /** The `traceparent` header for the origin. It names Meridian's span `origin` as the parent. */
-export function traceparent(...request: Parameters<typeof traceOf>): string {
-  const { traceId, flags } = traceOf(...request);
-  return `00-${traceId}-${spanId(request[1], "origin")}-0${flags}`;
+export function traceparent(incoming: string | null | undefined, requestId: string, percent?: number): string {
+  const { traceId, flags } = traceOf(incoming, requestId, percent);
+  return `00-${traceId}-${spanId(requestId, "origin")}-0${flags}`;
 }
 
 /**
@@ -52,4 +52,4 @@ export const spanId = (requestId: string, name: SpanName): string =>
     )
     .join("");
 
-const isZero = (hex: string | undefined): hex is undefined => hex === undefined || /^0+$/.test(hex);
+const isValidId = (hex: string | undefined): hex is string => hex !== undefined && !/^0+$/.test(hex);

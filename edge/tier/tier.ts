@@ -19,7 +19,7 @@ export interface TierRequest {
   readonly content?: Uint8Array | undefined;
 }
 
-/** A finding for a shard, together with the request that it is about. */
+/** An edge's report to a shard on whether a response can be shared, with the request that it is about. */
 export interface SharingReport extends Finding {
   readonly request: TierRequest;
 }
@@ -69,8 +69,8 @@ export interface UpstreamRequest extends KeyedRequest {
    */
   readonly isAlone?: true | undefined;
   /**
-   * Set if an edge fetches under a limiter slot that a shard has lent. The slot is then held until the origin has sent
-   * the whole body.
+   * A shard without a free connection lends its slot at the origin's limiter to the edge, which then fetches instead.
+   * This marks such a fetch. The slot is held until the origin has sent the whole body.
    */
   readonly hasLentSlot?: boolean;
   /** How the request competes for a connection (see `OriginRequest`). */
@@ -97,8 +97,12 @@ export interface UpstreamResponse extends Omit<TierResponse, "meta"> {
   readonly busy?: Promise<unknown> | undefined;
   /** The origin that sent the response, if it is not the route's own or the site has replicas. */
   readonly origin?: string;
+  /** Why the primary origin was asked instead of a replica. */
   readonly whyPrimary?: PrimaryReason | undefined;
-  /** For the manifest of a large object that the edge has copied: its segments' name in the data centre's store. */
+  /**
+   * A large body is stored in segments, which a *manifest* lists. If the edge has copied the manifest, this is the
+   * segments' name in the data centre's store.
+   */
   readonly segmentsName?: string | undefined;
   /**
    * For a manifest that the edge serves from its copy: checks the lease and purges again, once the first bytes have

@@ -36,10 +36,13 @@ const GATHERED_BYTES = 2 * MiB;
 
 /** Adds the promise of a digest to a visitor's own cacheable response, if a comparison may need it. */
 export function digested(ports: FetchPorts, fetch: Fetch, result: FetchResult): FetchResult {
+  // Only a scout's response is compared with a fill's. If an edge has fetched it, the shard has no body to hash.
   if (result.kind !== "unstored" || result.reason !== "scout" || result.response.madeOf === "header") return result;
   const { response } = result;
   const { status, headers, body } = response;
   const { visitor } = fetch;
+  // Headers alone may not decide if the visitor has cookies or other untested traits, if the response is a file or a
+  // picture, or if it may have been made for this one request.
   const isWanted =
     visitor.cookies.length > 0 ||
     isStrong(headers.get("etag")) ||
@@ -77,6 +80,7 @@ export function onceComparable(
   const max = Math.min(isTaggedFile(response) ? COMPARED_FILE_BYTES : GATHERED_BYTES, flightMemory.allowance);
   const mayGather = body.kind === "stream" && status !== 206 && (body.length ?? 0) <= max;
   const whole = mayGather ? gathered(body, max, millis(SHARD_LIMITS.contentMillis), ports.after) : body;
+  // `contents` resolves once the visitors' responses have their digests.
   return Promise.all([whole, expects.contents()]).then(([body]) => ({ ...response, body }));
 }
 
