@@ -29,6 +29,9 @@ const SCRIPT = { "content-type": "text/javascript", "cache-control": "public, ma
 /** What Vercel and Netlify send with a file that has been in their own cache for a day. */
 const HOSTED = { "cache-control": "public, max-age=0, must-revalidate", age: "86400", etag: '"4f2a"' };
 
+/** Without a doctype, `pageSeconds` would skip a page as a fragment. */
+const whole = (body: string): string => `<!doctype html>\n${body}`;
+
 /** A site that gives nothing a TTL, except one page that has the guide's headers. */
 function siteResponse({ method, url = "", headers }: IncomingMessage): Reply {
   const [path = ""] = url.split("?");
@@ -37,21 +40,21 @@ function siteResponse({ method, url = "", headers }: IncomingMessage): Reply {
   if (path.startsWith("/assets/")) return [200, SCRIPT, "start();"];
   switch (path) {
     case "/":
-      return [200, PAGE, '<a href="/blog/tea">Tea</a> <a href="/offers">Offers</a>'];
+      return [200, PAGE, whole('<a href="/blog/tea">Tea</a> <a href="/offers">Offers</a>')];
     case "/offers":
-      return [200, { ...PAGE, "cache-control": "private" }, "Your offers"];
+      return [200, { ...PAGE, "cache-control": "private" }, whole("Your offers")];
     case "/news":
-      return [200, { ...PAGE, ...OWN_TTL }, "News"];
+      return [200, { ...PAGE, ...OWN_TTL }, whole("News")];
     case "/prices":
-      return [200, PAGE, `<p>\nTea costs 3 ${/currency=(\w+)/.exec(headers.cookie ?? "")?.[1]}`];
+      return [200, PAGE, whole(`<p>\nTea costs 3 ${/currency=(\w+)/.exec(headers.cookie ?? "")?.[1]}`)];
     case "/shipping":
-      return [200, PAGE, `<p>We ship to ${headers["x-market"] ?? headers["meridian-country"]}`];
+      return [200, PAGE, whole(`<p>We ship to ${headers["x-market"] ?? headers["meridian-country"]}`)];
     case "/products/7":
-      return [200, { ...PAGE, ...TAGS }, "<p>Green tea"];
+      return [200, { ...PAGE, ...TAGS }, whole("<p>Green tea")];
     case "/welcome":
-      return [200, PAGE, `<h1>Welcome to ${headers.host}</h1>`];
+      return [200, PAGE, whole(`<h1>Welcome to ${headers.host}</h1>`)];
     case "/posts/1":
-      return [200, { ...PAGE, "surrogate-key": `site:${headers.host?.split(".")[0]}:post-1` }, "<p>A post"];
+      return [200, { ...PAGE, "surrogate-key": `site:${headers.host?.split(".")[0]}:post-1` }, whole("<p>A post")];
     case "/photos/tea.png":
       return [200, { "content-type": "image/png" }, drawPng(allProducts(new Map())[0], 800)];
     case "/missing":
@@ -59,7 +62,7 @@ function siteResponse({ method, url = "", headers }: IncomingMessage): Reply {
     case "/broken":
       return [500, PAGE, "Broken"];
     default:
-      return [200, PAGE, `<p>The page ${path}`];
+      return [200, PAGE, whole(`<p>The page ${path}`)];
   }
 }
 
@@ -87,7 +90,7 @@ function responseOf({ url, s3, secretHeader }: Origin, request: IncomingMessage)
     const layer = { "content-type": "application/octet-stream", "cache-control": "max-age=31536000", etag: '"1"' };
     return [200, layer, "A layer"];
   }
-  if (request.url === "/build") return [200, PAGE, `<h1>${new URL(url).host}</h1>`];
+  if (request.url === "/build") return [200, PAGE, whole(`<h1>${new URL(url).host}</h1>`)];
   const [status, responseHeaders, body] = siteResponse(request);
   return [status, { ...responseHeaders, ...(/(?:vercel|netlify)\.app$/.test(url) && HOSTED) }, body];
 }

@@ -129,6 +129,9 @@ test("every block is a file that has a check, a check, an origin's headers, test
   ]);
   const steps = blocks.filter(isWorkflow).flatMap(({ text }) => text.match(/(?<=run: ).+/g) ?? []);
   expect([...linesOf("sh"), ...steps].filter((line) => !NEEDS_ACCOUNT_OR_TERMINAL.test(line))).toEqual([
+    // The static recipe needs a sitemap. The race in test/bench purges and prefetches in the same way.
+    "npx meridian purge --everything --wait complete",
+    "npx meridian prefetch --sitemap https://www.example.com/sitemap.xml --wait",
     ship?.text.trim(),
   ]);
   const sent = Object.entries({ ...OWN_TTL, ...TAGS }).map((header) => header.join(": "));

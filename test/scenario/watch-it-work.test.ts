@@ -211,7 +211,11 @@ const CONTROL_RUNS: readonly (readonly Control[])[] = [
       name: "without geography, all visitors get the same region",
       experiment: 1,
       edits: [
-        ["edge/route/choose-region.ts", "of trips)", "of trips.toSorted((a, b) => a.region.localeCompare(b.region)))"],
+        [
+          "edge/route/choose-region.ts",
+          "= trips.filter(",
+          "= trips.toSorted((a, b) => a.region.localeCompare(b.region)).filter(",
+        ],
       ],
       shownBy: "Meridian-Region",
       prints: /^(?:Meridian-Region: apac\s+){4}$/,

@@ -65,8 +65,7 @@ async function bothForms(page: Page, path: string, link: string): Promise<string
 
 test("a returning visitor gets pages, their data and scripts from the cache", async () => {
   const paths = (await expectHitsOnReturn(ways, browse)).join("\n");
-  for (const kind of [/^\/posts\/1$/m, /^\/_root\.data/m, /^\/account\.data/m, /^\/assets\//m])
-    expect(paths).toMatch(kind);
+  for (const kind of [/^\/posts\/1$/m, /^\/_\.data/m, /^\/account\.data/m, /^\/assets\//m]) expect(paths).toMatch(kind);
 });
 
 test.each([

@@ -8,7 +8,8 @@ import { GraphQLError } from "graphql";
 import { createSchema, createYoga } from "graphql-yoga";
 
 const typeDefs = `
-  directive @cacheControl(maxAge: Int) on FIELD_DEFINITION
+  enum CacheControlScope { PUBLIC, PRIVATE }
+  directive @cacheControl(maxAge: Int, scope: CacheControlScope, inheritMaxAge: Boolean) on FIELD_DEFINITION | OBJECT | INTERFACE | UNION
   type Query { price(id: Int!): Int @cacheControl(maxAge: 600), broken: Int @cacheControl(maxAge: 600), me: String }
   type Mutation { order: Int }`;
 
