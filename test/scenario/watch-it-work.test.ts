@@ -237,7 +237,7 @@ const CONTROL_RUNS: readonly (readonly Control[])[] = [
     {
       name: "if a key's shard is the remainder of its hash, four fifths of the keys move",
       experiment: 5,
-      edits: [["config/runtime/ring-slots.ts", "return owner;", "return slot % lots.length;"]],
+      edits: [["config/runtime/ring-slots.ts", "return owner;", "return slot % seeds.length;"]],
       shownBy: "region shards",
       prints: /^80\.0 % of the keys moved/m,
     },

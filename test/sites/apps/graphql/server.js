@@ -9,8 +9,8 @@ import { createSchema, createYoga } from "graphql-yoga";
 
 const typeDefs = `
   enum CacheControlScope { PUBLIC, PRIVATE }
-  directive @cacheControl(maxAge: Int, scope: CacheControlScope, inheritMaxAge: Boolean) on FIELD_DEFINITION | OBJECT | INTERFACE | UNION
-  type Query { price(id: Int!): Int @cacheControl(maxAge: 600), broken: Int @cacheControl(maxAge: 600), me: String }
+  directive @cacheControl(maxAge: Int, scope: CacheControlScope!, inheritMaxAge: Boolean) on FIELD_DEFINITION | OBJECT | INTERFACE | UNION
+  type Query { price(id: Int!): Int @cacheControl(maxAge: 600, scope: PUBLIC), broken: Int @cacheControl(maxAge: 600, scope: PUBLIC), me: String }
   type Mutation { order: Int }`;
 
 let orders = 0;
