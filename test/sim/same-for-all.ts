@@ -17,13 +17,19 @@ const crowd = (chance: Chance, at: number, size: number): Step[] =>
     visitor: chance.pick(KINDS),
   }));
 
-/** Whatever its visitors send, a page costs one request, and one more after a purge. */
+/** A campaign's visitor is a scout, and so may cost a request of its own. The other runs have such visitors. */
+const withoutCampaign = (step: Step): Step =>
+  step.kind === "request" && step.visitor === "campaign" ? { ...step, visitor: "new" } : step;
+
+/** Whatever else its visitors send, a page costs one request, and one more after a purge. */
 const rightWord = (chance: Chance): Partial<Plan> => ({
   isCalm: true,
   answersAll: true,
   objects: ["tagged"],
   maxFetches: { all: 2 },
-  steps: [...crowd(chance, 2_000, 12), purges(BEGINS, NEAR, chance), ...crowd(chance, BEGINS + 5_000, 12)],
+  steps: [...crowd(chance, 2_000, 12), purges(BEGINS, NEAR, chance), ...crowd(chance, BEGINS + 5_000, 12)].map(
+    withoutCampaign,
+  ),
 });
 
 const wrongWord = (chance: Chance): Partial<Plan> => ({
