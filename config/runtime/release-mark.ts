@@ -2,4 +2,4 @@
 // that skips a release (control-plane/deploy/account/old-release.node.ts). The text is one literal, so that no bundler
 // splits it. A test compares it with the version in package.json.
 
-export const RELEASE_MARK = "meridian-release/0.28.0";
+export const RELEASE_MARK = "meridian-release/0.29.0";

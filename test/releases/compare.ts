@@ -7,10 +7,7 @@ export type Recorded = string | number | boolean | readonly Recorded[] | { reado
 export type RecordedFormats = Readonly<Record<string, Recorded>>;
 
 /** Differences that nodes of the latest release handle safely although they do not know them, each with the reason. */
-export const UNDERSTOOD: Readonly<Record<string, string>> = {
-  "/forget answer edges copied may be missing, but nodes of 0.27.0 rely on it: send it until no such node is left":
-    "0.27.0 sends it, but never reads it",
-};
+export const UNDERSTOOD: Readonly<Record<string, string>> = {};
 
 /** What nodes of `release` or of the present code would misread, each with what to do about it. */
 export function misreadings(release: string, old: RecordedFormats, now: RecordedFormats): string[] {

@@ -8,14 +8,14 @@ import type { Account } from "./account.node.ts";
 import type { LiveWorker } from "./what-is-live.ts";
 
 /** The oldest release whose nodes work beside this one's. */
-const OLDEST_PEER = { number: "0.27", commit: "316ec8ef5" };
+const OLDEST_PEER = { number: "0.28", commit: "be4baf4a6" };
 
 /** Whether a script is of a release before `OLDEST_PEER`. False if its form is unknown. */
 function isTooOld(script: string): boolean {
   const number = /meridian-release\/(\d+\.\d+)/.exec(script)?.[1];
   if (number !== undefined) return number.localeCompare(OLDEST_PEER.number, "en", { numeric: true }) < 0;
-  // Scripts up to 0.27 have no number. All of them name this header, and only 0.27 has `comparesFiles`.
-  return /meridian-request-id/i.test(script) && !script.includes("comparesFiles");
+  // Scripts up to 0.27 have no number. All of them name this header.
+  return /meridian-request-id/i.test(script);
 }
 
 /** The lines that say why the Worker `name` must get another release first. Empty unless its script shows that. */
