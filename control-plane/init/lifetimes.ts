@@ -4,7 +4,7 @@
 import { tagsIn } from "../../config/runtime/http/tag-headers.ts";
 import { configSchema, type Route, routeSchema } from "../../config/schema/schema.ts";
 import type { Directives } from "../../edge/http/cache-control.ts";
-import { type Lifetime, lifetimeOf } from "../../edge/http/freshness.ts";
+import { isFromRoute, type Lifetime, lifetimeOf } from "../../edge/http/freshness.ts";
 import { ageAt, bornAt, policyOf, targetsOf } from "../../edge/http/stored-response.ts";
 import { selectDirectives } from "../../edge/http/targeted.ts";
 import { longTimeText, staysOldForLong } from "../site/long-lifetimes.ts";
@@ -49,6 +49,13 @@ export function ownSeconds(one: Seen): number | undefined {
 export function guessedSeconds(one: Seen): number | undefined {
   const { source, freshFor } = lifetimeOn(PLAIN_ROUTE, one);
   return source === "heuristic" ? freshFor / 1000 : undefined;
+}
+
+/** Whether a TTL setting applies to a response. It is judged a minute later, because a brand-new file gets none. */
+export function isCoveredBy(setting: "assetSeconds" | "pageSeconds", one: Seen): boolean {
+  const route = { ...PLAIN_ROUTE, ttl: { ...PLAIN_ROUTE.ttl, [setting]: 1 } };
+  const date = new Date(sentAt(one) + 60_000).toUTCString();
+  return !ownSeconds(one) && isFromRoute(lifetimeOn(route, { ...one, headers: { ...one.headers, date } }));
 }
 
 /** Whether the origin gives a response a TTL, or forbids caching it. */
