@@ -66,6 +66,7 @@ describe("assetSeconds", () => {
     { ...SCRIPT, etag: '"a"' },
     { ...SCRIPT, ...DATED, etag: 'W/"a"' },
     { ...DATED, "content-type": "text/css", etag: '"a"' },
+    { ...DATED, "content-type": "text/css" },
   ])("applies to a file with %j, in every encoding", (headers) => {
     const encoded = Object.fromEntries(headersInEncoding(identityHeaders(headersOf(headers)), "br"));
     for (const stored of [headers, encoded]) expect(freshSeconds(stored, { assetSeconds: 300 })).toBe(300);
@@ -77,6 +78,7 @@ describe("assetSeconds", () => {
     ["a captcha without headers", { "content-type": "image/png" }],
     ["a captcha with a strong tag", { "content-type": "image/png", "cache-control": "max-age=0", etag: '"a"' }],
     ["an invoice with only a date", { ...SCRIPT, ...DATED, "content-type": "application/pdf" }],
+    ["a download with a date and Expires", { ...DATED, "content-type": "application/pdf", expires: "0" }],
     ["a file that was written for its request", { ...ON_DISK, "last-modified": dateIn(-1) }],
     ["a page", { ...ON_DISK, ...HTML }],
     ["JSON", { ...ON_DISK, "content-type": "application/json" }],

@@ -1,4 +1,5 @@
-// Responses without a TTL: a captcha is each visitor's own, and a crowd at an unchanged file collapses.
+// Responses without a TTL: a captcha is each visitor's own, and a crowd at an unchanged file collapses if
+// the owner allows that.
 
 import { describe, expect, test } from "vitest";
 import { subresourceHeaders, withCookie } from "../../fixtures/browser-headers.ts";
@@ -28,7 +29,9 @@ async function crowd(world, visitor = VISITORS.guests) {
 }
 
 describe.each(ROUTES)("on a route with %j", (route) => {
-  describe.each(Object.entries(VISITORS))("%s", (who, visitor) => {
+  const shares = "ttl" in route;
+
+  describe.each(Object.entries(VISITORS))("%s", (_, visitor) => {
     test.each([
       ["a strong tag", undefined],
       ["no validator", () => ({ "content-type": "image/png", "cache-control": "max-age=0" })],
@@ -38,8 +41,6 @@ describe.each(ROUTES)("on a route with %j", (route) => {
       const texts = [...(await crowd(world, visitor)), ...(await crowd(world, visitor))];
       expect(new Set(texts.map(Number)).size).toBe(24);
     });
-
-    const shares = who === "guests" || "ttl" in route;
 
     test(`${shares ? "share" : "each send"} the requests for a file, also after its edit`, async () => {
       let version = "old";
@@ -52,7 +53,7 @@ describe.each(ROUTES)("on a route with %j", (route) => {
     });
   });
 
-  test("a file that turns into a captcha is not shared, until it is a file again", async () => {
+  test("a file that turns into a captcha is not shared, until it is a file with a TTL again", async () => {
     let isFile = true;
     const world = siteWith(route, (number) => (isFile ? "file" : number));
     await crowd(world);
@@ -63,7 +64,7 @@ describe.each(ROUTES)("on a route with %j", (route) => {
     for (let visit = 0; visit < 3; visit += 1) await world.get("/code.png", GUEST);
     world.seen.length = 0;
     expect(await crowd(world)).toEqual(Array(12).fill("file"));
-    expect(world.seen.length).toBeLessThanOrEqual(1);
+    expect(world.seen.length).toBeLessThanOrEqual(shares ? 1 : 12);
   });
 });
 
@@ -73,11 +74,11 @@ test("a member's captcha is made with that member's session", async () => {
   expect(sessions).toEqual(Array.from({ length: 12 }, (_, n) => `${n}`));
 });
 
-test("a crowd shares an unchanged file without a validator", async () => {
+test("under pageSeconds, a crowd shares an unchanged script without a validator", async () => {
   const world = siteWith(
-    {},
+    { ttl: { pageSeconds: 300 } },
     () => "file",
-    () => ({ "content-type": "image/png", "cache-control": "max-age=0" }),
+    () => ({ "content-type": "text/javascript", "cache-control": "max-age=0" }),
   );
   expect(await crowd(world)).toEqual(Array(12).fill("file"));
   expect(world.seen).toHaveLength(2);

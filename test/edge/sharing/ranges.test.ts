@@ -15,6 +15,8 @@ const RANGES = 10;
 const RANGE_BYTES = 16 * KiB;
 const REQUESTED_BYTES = RANGES * RANGE_BYTES;
 const [HOUR, NO_LIFETIME] = ["public, max-age=3600", "public, max-age=0"];
+/** Permits sharing, although each request must be revalidated. */
+const FOR_OUTAGES = `${NO_LIFETIME}, stale-if-error=600`;
 const BROWSER = { ...fetchHeaders(), "accept-encoding": "identity" };
 const DATE = { "last-modified": "Mon, 01 Dec 2025 10:00:00 GMT" };
 
@@ -159,7 +161,7 @@ describe.each([
     ["weak", 0],
     ["changing weak", REQUESTED_BYTES],
   ] as const)("is fetched once without a lifetime if its tag is %s", async (validator, later) => {
-    const site = new FileSite(total, validator, NO_LIFETIME, route);
+    const site = new FileSite(total, validator, FOR_OUTAGES, route);
     expect((await site.read()).bytes).toBeLessThanOrEqual(oneFetch);
     expect(await site.read()).toEqual({ requests: RANGES, bytes: later });
   });
@@ -173,15 +175,20 @@ describe.each([
   });
 });
 
+test("a file that is never fresh costs its origin exactly the visitors' ranges", async () => {
+  const site = new FileSite(MEDIUM, "weak", NO_LIFETIME);
+  expect([await site.read(), await site.read()]).toEqual([AS_REQUESTED, AS_REQUESTED]);
+});
+
 describe("a stored file without a lifetime", () => {
   test("is not fetched again for a range if the origin ignores conditions", async () => {
-    const site = Object.assign(new FileSite(MEDIUM, "weak", NO_LIFETIME), { ignoresConditions: true });
+    const site = Object.assign(new FileSite(MEDIUM, "weak", FOR_OUTAGES), { ignoresConditions: true });
     await site.read();
     expect(await site.read()).toEqual(AS_REQUESTED);
   });
 
   test("is replaced by its next version after ten minutes of ranges", async () => {
-    const site = new FileSite(MEDIUM, "weak", NO_LIFETIME);
+    const site = new FileSite(MEDIUM, "weak", FOR_OUTAGES);
     await site.read();
     site.validators = () => ({ ...DATE, etag: 'W/"2"' });
     expect((await site.get({ range: "bytes=0-9" })).response.headers.get("etag")).toBe('W/"2"');
@@ -191,14 +198,14 @@ describe("a stored file without a lifetime", () => {
   });
 
   test("gives each client of a crowd its own range if the origin does not confirm it", async () => {
-    const site = new FileSite(SMALL, "changing weak", NO_LIFETIME);
+    const site = new FileSite(SMALL, "changing weak", FOR_OUTAGES);
     await site.read();
     const responses = await Promise.all(["0-2", "4-8", "0-2"].map((range) => site.get({ range: `bytes=${range}` })));
     expect(responses.map(({ text }) => text)).toEqual(["the", "tiles", "the"]);
   });
 
   test("is revalidated without a range that an origin may refuse", async () => {
-    const site = new FileSite(SMALL, "changing weak", NO_LIFETIME);
+    const site = new FileSite(SMALL, "changing weak", FOR_OUTAGES);
     await site.read();
     const { text, cache } = await site.get({ range: `bytes=${"0".repeat(16)}-2` });
     expect([text, cache]).toEqual(["the", expect.stringContaining("fwd-status=200")]);

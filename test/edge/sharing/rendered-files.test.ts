@@ -33,7 +33,7 @@ async function withNewTags(more: Record<string, string>, route: object) {
 
 test.each<Record<string, string>>([{}, { "cache-control": "no-cache" }, { "cache-control": "max-age=0" }])(
   "each guest gets their own captcha, with a strong tag and %j",
-  async (headers) => expect(await withNewTags(headers, {})).toEqual({ texts: [..."abcdef"], requests: 7 }),
+  async (headers) => expect(await withNewTags(headers, {})).toEqual({ texts: [..."abcdef"], requests: 6 }),
 );
 
 test.each([

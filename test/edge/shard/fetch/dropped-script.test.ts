@@ -85,3 +85,13 @@ test("an expired script is found on the disk of a shield that has been idle", as
   cdn.moveToColdRegion();
   expect(await get()).toBe("code");
 });
+
+test("a script whose retention ends just after a release lasts for the cached pages, and no longer", async () => {
+  const { cdn, get } = await deployed({ headers: { "cache-control": "max-age=31536000, immutable" } });
+  await cdn.pass(7 * 86_400_000 - 2 * PAGES_MILLIS + 600_000);
+  expect(await get()).toBe("code");
+  await cdn.pass(PAGES_MILLIS - 602_000);
+  expect(await get()).toBe("code");
+  await cdn.pass(2_000);
+  expect(await get()).toBe("missing");
+});

@@ -1,0 +1,83 @@
+// An origin that sends `max-age=0` or `no-cache` sees every visitor, unless the owner says that visitors may share.
+
+import { describe, expect, test } from "vitest";
+import { type Seen, TwoTiers } from "../../fixtures/two-tiers.ts";
+
+type Headers = Record<string, string>;
+
+const DATED = { "last-modified": "Mon, 01 Jan 2001 00:00:00 GMT", "accept-ranges": "bytes" };
+const TYPES = { html: "text/html", png: "image/png", js: "text/javascript" };
+const BANNED = "203.0.113.66";
+const GUEST = { "user-agent": "Firefox", "accept-language": "en" };
+
+/** Each is named as the origin's choice for that visitor. */
+const VISITORS: Record<string, { headers?: Headers; address?: string }> = {
+  german: { headers: { "accept-language": "de" } },
+  phone: { headers: { "user-agent": "Mobile" } },
+  member: { headers: { cookie: "uid=ann" } },
+  banned: { address: BANNED },
+  guest: {},
+};
+
+function choose({ headers }: Seen): string {
+  if (headers.get("x-forwarded-for") === BANNED) return "banned";
+  if (headers.get("accept-language") === "de") return "german";
+  if (headers.get("user-agent") === "Mobile") return "phone";
+  return headers.get("cookie") === "uid=ann" ? "member" : "guest";
+}
+
+/** Six guests have requested the file. The last three had a cookie with the name of the members' cookie. */
+async function site(routes: object, cacheControl: string, ending: keyof typeof TYPES) {
+  const cdn = new TwoTiers(routes, (seen) => {
+    const body = choose(seen);
+    const headers = { ...DATED, "content-type": TYPES[ending], "cache-control": cacheControl, etag: `"${body}"` };
+    return seen.headers.get("if-none-match") === headers.etag ? { status: 304, headers } : { headers, body };
+  });
+  const get = async ({ headers = {}, address = "198.51.100.7" }) =>
+    (await cdn.get(`/file.${ending}`, { ...GUEST, ...headers }, "GET", { address })).text;
+  for (const id of [0, 0, 0, 1, 2, 3]) await get({ headers: id === 0 ? {} : { cookie: `uid=guest${id}` } });
+  return get;
+}
+
+describe.each([
+  "public, max-age=0",
+  "no-cache",
+  "public, max-age=0, must-revalidate",
+  "no-cache, stale-if-error=600",
+  "max-age=0, must-revalidate, stale-if-error=600",
+])("with %s", (cacheControl) => {
+  describe.each([{}, { forward: "all" }, { ttl: { staleIfErrorSeconds: 600 } }])("on a route with %j", (route) => {
+    test.each(["html", "png", "js"] as const)("each visitor gets the origin's own choice of a %s", async (ending) => {
+      const get = await site(route, cacheControl, ending);
+      for (const [name, visitor] of Object.entries(VISITORS)) expect(await get(visitor)).toBe(name);
+      expect(await Promise.all(Object.values(VISITORS).map(get))).toEqual(Object.keys(VISITORS));
+    });
+  });
+});
+
+const withPages = (hosts?: string[], filesHosts?: string[]) => [
+  { name: "files", match: { paths: ["/file.*"], ...(filesHosts && { hosts: filesHosts }) }, origin: "shop" },
+  { name: "pages", match: { ...(hosts && { hosts }) }, origin: "shop", ttl: { pageSeconds: 300 } },
+];
+
+test.each<[object, string, keyof typeof TYPES]>([
+  [{ ttl: { assetSeconds: 300 } }, "public, max-age=0", "png"],
+  [{ sameForAll: true }, "no-cache", "png"],
+  [{ images: {} }, "no-cache", "png"],
+  [{}, "max-age=0, stale-if-error=600", "js"],
+  [withPages(), "no-cache", "js"],
+  [withPages(["site.test"]), "no-cache", "js"],
+  [withPages(["*.test"], ["site.test"]), "no-cache", "js"],
+])("under %j, guests share a file with %s", async (routes, cacheControl, ending) => {
+  const get = await site(routes, cacheControl, ending);
+  expect([await get({}), await get(VISITORS.german)]).toEqual(["guest", "guest"]);
+});
+
+test.each<[string, object, keyof typeof TYPES]>([
+  ["a picture", withPages(), "png"],
+  ["another host's script", withPages(["other.test"]), "js"],
+  ["a script beside another site's wildcard", withPages(["*.other.test"], ["site.test"]), "js"],
+])("pageSeconds does not share %s", async (_, routes, ending) => {
+  const get = await site(routes, "no-cache", ending);
+  expect(await get({ address: BANNED })).toBe("banned");
+});
