@@ -152,6 +152,7 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     cookies,
     headers,
     tops,
+    hasHook: result.kind === "response" && result.value.ownCode?.includes("fetchOrigin"),
     environment: terminal.environment,
   };
   const visited = result.kind === "response" ? await siteInfo(sources) : NO_CDN;

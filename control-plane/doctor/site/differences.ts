@@ -4,6 +4,8 @@
 // reported, because it causes the later ones.
 
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
+import { withFramework } from "../../../config/schema/frameworks.ts";
+import { roleOf } from "../../../edge/request/cookies.ts";
 import { STRANGER_ADDRESS } from "../../../edge/request/forwarded.ts";
 import { isImage } from "../../../edge/request/image-url.ts";
 import { parseSetCookie } from "../../site/cookie-jar.ts";
@@ -220,10 +222,13 @@ function cookieDifferences(observed: ObservedUrl): CheckResult[] {
   const uncached = `Let the origin send ${privateHeaders(observed)} with the cookie, or give the URL a route with mode: "bypass" and its present guards`;
   return [...names].flatMap((name) => {
     const has = (visit: SeenVisit | undefined): boolean => visit?.cookies.has(name) === true;
-    if (VISITORS.some((visitor) => has(direct[visitor][0]) && !has(through[visitor][0]))) {
-      const advice = isSetByRoute(observed, "set-cookie")
-        ? `Take Set-Cookie out of actions.response ${onRoute(observed)}`
-        : uncached;
+    // A hook may withhold a session from guests, if visitors who get one later bypass the cache (docs/reference/own-code.md).
+    const isByRoute = isSetByRoute(observed, "set-cookie");
+    const mayBeWithheld =
+      plan.hasHook && !isByRoute && roleOf({ name, value: "1" }, withFramework(plan.route)) === "session";
+    if (!mayBeWithheld && VISITORS.some((visitor) => has(direct[visitor][0]) && !has(through[visitor][0]))) {
+      const ofHook = plan.hasHook ? `. If your fetchOrigin withholds it, list it in bypassCookies instead` : "";
+      const advice = isByRoute ? `Take Set-Cookie out of actions.response ${onRoute(observed)}` : uncached + ofHook;
       return problem(
         "site cookies",
         `a new visitor gets the cookie ${name} directly, but not through Meridian`,

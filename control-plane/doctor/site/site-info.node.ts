@@ -42,6 +42,7 @@ export interface SiteSources {
   /** The CDN that `meridian up` runs on this machine, if `client` is connected to it. */
   readonly run: RunRecord | undefined;
   readonly trial?: Trial | undefined;
+  readonly hasHook?: UrlPlan["hasHook"];
   /** The first page to request, as an absolute URL or a path. The default is a page of the last route's origin. */
   readonly page: string | undefined;
   /** The visitors' country. Only a local run accepts it from a request. */
@@ -257,7 +258,7 @@ async function planOf(
   { origins, routes }: RunningSettings,
   sources: SiteSources,
 ): Promise<UrlPlan | undefined> {
-  const { country } = sources;
+  const { country, hasHook } = sources;
   const result = await sources.client.call(ROUTES.explain, { query: { url: url.href, from: country } });
   if (result.kind === "failed") return undefined;
   const {
@@ -273,7 +274,7 @@ async function planOf(
   const { password, advice: forPassword } =
     edgeResponse?.reason === "password-needed" ? passwordFor(url, route, sources) : {};
   const isTrial = sources.trial !== undefined;
-  const plan = { route, origin, originPath, originHeaders, visitorHeaders, lacksCountry, password, isTrial };
+  const plan = { route, origin, originPath, originHeaders, visitorHeaders, lacksCountry, password, isTrial, hasHook };
   const notDirect = (reason: string, advice?: string): UrlPlan => ({ ...plan, notDirect: { reason, advice } });
   if (edgeResponse !== undefined && password === undefined) {
     const isByCountry = result.value.byCountry?.includes("access") && ACCESS_REFUSALS.includes(edgeResponse.reason);

@@ -105,6 +105,39 @@ test("a wrong sameForAll is named, for two guests and for a login", () => {
   expect(checkLogin({ kind: "observed", names: ["sid"], urls: [observed] })).toMatchObject(named);
 });
 
+test.each([
+  ["a hook, and bypassCookies", true, { bypassCookies: ["OCS*"] }, undefined],
+  ["a hook, but no bypassCookies", true, {}, /list it in bypassCookies/],
+  ["bypassCookies, but no hook", false, { bypassCookies: ["OCS*"] }, /^Let the origin send/],
+  [
+    "a hook, and a rule that removes it",
+    true,
+    { bypassCookies: ["OCS*"], actions: { response: { remove: ["Set-Cookie"] } } },
+    /^Take Set-Cookie out/,
+  ],
+])(
+  "a cookie that guests do not get is accepted only as the manual's hook withholds it: %s",
+  (_, hasHook, settings, advice) => {
+    const visits = (value?: string) => {
+      const cookies = new Map(value ? [["OCSHOP", value]] : []);
+      const setCookies = value ? [`OCSHOP=${value}`] : [];
+      return Array(3).fill({ status: 200, headers: {}, setCookies, body: "Tea", isWhole: true, sent: {}, cookies });
+    };
+    const route = routeSchema.parse({ name: "all", origin: "site", ...settings });
+    const origin = originSchema.parse({ url: "https://o.example" });
+    const found = differencesOf({
+      url: new URL("https://a.example/"),
+      destination: "document",
+      plan: { route, origin, originPath: "/", originHeaders: {}, hasHook },
+      direct: [visits("ann"), visits("bob")],
+      through: [visits(), visits()],
+      errors: {},
+      varied: [],
+    });
+    expect(found).toMatchObject(advice ? [{ severity: "problem", advice: expect.stringMatching(advice) }] : []);
+  },
+);
+
 test("an origin that fails only behind Meridian is not referred to the doctor, which has just run", () => {
   const visits = (status: number, headers = {}) => {
     const visit = { status, headers, setCookies: [], body: "", isWhole: true, sent: {}, cookies: new Map() };
