@@ -23,7 +23,9 @@ const PAGE_STATUSES = ["200", "404"];
 
 /** Returns a route's TTLs without those that conflict with `setting`. */
 export function withoutConflicts(ttl: Ttl, setting: LifetimeSetting): Ttl {
-  if (coversAllTypes(setting)) return { ...ttl, pageSeconds: undefined, pageStaleSeconds: undefined };
+  const assetSeconds = setting === "edgeSeconds" ? undefined : ttl.assetSeconds;
+  if (coversAllTypes(setting))
+    return { ...ttl, assetSeconds, fileSeconds: undefined, pageSeconds: undefined, pageStaleSeconds: undefined };
   if (setting !== "pageSeconds") return ttl;
   const byStatus = Object.entries(ttl.byStatus).filter(
     ([status, seconds]) => !seconds || !PAGE_STATUSES.includes(status),

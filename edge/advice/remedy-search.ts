@@ -9,6 +9,7 @@ import { isHtml, isRendered, mayBeSession } from "./miss.ts";
 import {
   BLANKET_LIFETIMES,
   guarded,
+  isOriginsCookie,
   isUnlikeAssets,
   type Misses,
   mayBeLiveData,
@@ -81,8 +82,9 @@ export function withRemedies(one: RoutedMiss, evidence: Evidence): RemediedMiss 
   const possible = REMEDIES.filter(({ fits }) => fits(one, evidence));
   const unsharing = possible.filter(({ shares }) => !shares);
   // If only cookies cause the miss, advise no TTL. A TTL would seem to help merely because advice on cookies
-  // accompanies it.
-  const hasLifetime = givesHit(unsharing, { unknownCookies: "ignore", ...one.route });
+  // accompanies it. But only a TTL gives a file to visitors with one of the origin's own cookies.
+  const needsTtl = !isRendered(one.miss) && one.miss.cookies.some((name) => isOriginsCookie(name, evidence));
+  const hasLifetime = !needsTtl && givesHit(unsharing, { unknownCookies: "ignore", ...one.route });
   const fitting = hasLifetime ? unsharing : possible;
   const all = [fitting.filter((remedy) => !isAtOrigin(remedy)), fitting.filter(suitsOrigin)].find((some) =>
     givesHit(some),

@@ -27,7 +27,7 @@ const origin = createServer(async ({ url = "", headers: { cookie = "" } }, respo
       gzipSync(url.endsWith("/form") ? '<input type="hidden" name="_token" value="secret">' : "Tea"),
     );
   }
-  const headers = url === "/welcome" ? { "set-cookie": "banner=secret; Path=/" } : {};
+  const headers = url === "/welcome" ? { "set-cookie": "greeted=secret; Path=/" } : {};
   const vary = url === "/varying" ? { vary: "Cookie" } : {};
   response.writeHead(200, { "content-type": "text/html", "cache-control": "max-age=3600", ...headers, ...vary });
   response.write("Hello");
@@ -72,19 +72,17 @@ test("cookies that miss without a comparison are named, and left for the owner t
   expect(JSON.stringify(await tops())).not.toContain("secret");
 }, 60_000);
 
-test("a harmless cookie gets its line and a login does not, and no value is shown", async () => {
+test("a harmless cookie gets its line, unlike a login or one that the origin sets, and no value is shown", async () => {
   await cdn.visit("/welcome");
   for (let page = 0; page < ENOUGH_COMPARISONS; page++) {
     await cdn.prime(`/${page}`);
     await visit(`/${page}`, `banner=secret${page}`);
+    await visit(`/${page}`, `greeted=secret${page}`);
     await visit(`/${page}`, `who=secret${page}`);
   }
   await expect.poll(verdicts, LONG_WAIT).toContainEqual(["differs", "who"]);
-  await expect
-    .poll(advice, LONG_WAIT)
-    .toMatch(
-      new RegExp(`${RegExp.escape(`ignoreCookies: ["old", "banner", ${TO_CONFIRM}],`)}\n.*\n.*The origin sets banner`),
-    );
+  await expect.poll(verdicts, LONG_WAIT).toContainEqual(["harmless", "greeted"]);
+  await expect.poll(advice, LONG_WAIT).toContain(`ignoreCookies: ["old", "banner", ${TO_CONFIRM}],`);
   expect((await tops()).advice?.[0]?.steps[0]?.lines).toEqual(['bypassCookies: ["who"],']);
   expect(JSON.stringify(await tops())).not.toContain("secret");
 }, 120_000);
