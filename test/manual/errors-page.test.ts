@@ -4,7 +4,25 @@ import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { ROOT, readTree } from "../tidy/source-tree.ts";
 import { errorsIn, originErrors } from "./error-codes.ts";
-import { ERROR_SECTIONS, ERRORS_PAGE, errorsPage } from "./errors-page.ts";
+import { ERROR_SECTIONS, ERRORS_PAGE, errorsPage, TROUBLESHOOTING_PAGE, troubleshootingPage } from "./errors-page.ts";
+
+describe("the guide's table of causes", () => {
+  const page = readFileSync(ROOT + TROUBLESHOOTING_PAGE, "utf8");
+  const rowOf = (cause: string) => page.split("\n").find((line) => line.startsWith(`| \`detail=${cause}\``));
+
+  test("has the texts of the code (`npm run pages` writes it)", () => {
+    expect(troubleshootingPage(page.replace(rowOf("scout") ?? "", "| outdated |"))).toBe(page);
+  });
+
+  test.each([
+    ["no-freshness", /no-cache, no TTL of a route helps.*Meridian-CDN-Cache-Control/],
+    ["form-token", /\(\.\.\/reference\/own-code\.md\)/],
+    ["fragment", /`<!doctype html>`/],
+    ["header-token", /actions\.response\.remove/],
+  ])("gives the remedy for %s", (cause, remedy) => expect(rowOf(cause)).toMatch(remedy));
+
+  test("does not offer edgeSeconds, which shares form tokens", () => expect(page).not.toContain("edgeSeconds"));
+});
 
 describe("the page of errors", () => {
   test("has the texts of the code (`npm run pages` writes it)", () => {

@@ -5,7 +5,9 @@
 import {
   BYPASS_CAUSES,
   type CauseTexts,
+  explainCause,
   OUTDATED_CAUSES,
+  SEE_THE_ADVISOR,
   UNCACHED_CAUSES,
   UNUSABLE_CAUSES,
 } from "../../config/runtime/explain/causes.ts";
@@ -79,7 +81,7 @@ const STALE = `If Meridian [serves an expired response](caching.md#lifetimes), \
 
 /** Commands, the names of settings, and paths. */
 const CODE_IN_TEXT =
-  /npx meridian (?:region \w+|purge list|\w+)(?: URL| --\w+ [\w.:]*\w)?|(?<![\w/-])(?:[a-z]+(?:\.[a-zA-Z]+)+|[a-z]+[A-Z]\w*)(?:: "\w+")?|\.meridian\/\w+|\*/g;
+  /npx meridian (?:region \w+|purge list|\w+)(?: URL| --\w+ [\w.:]*\w)?|(?<![\w/-])(?:[a-z]+(?:\.[a-zA-Z]+)+|[a-z]+[A-Z]\w*)(?:: "\w+")?|\.meridian\/\w+|\*|<!doctype html>|Meridian-CDN-Cache-Control: max-age=\d+|curl -(?:I|si URL)/g;
 
 /** A text for the terminal as Markdown. A reference to the manual at its end becomes a link. */
 function marked(text: string): string {
@@ -105,6 +107,41 @@ function section(heading: string, head: readonly string[], rows: readonly [strin
     return [...first, marked([sentence(meaning), ...own].join(" ").trim())];
   });
   return [`### ${heading}`, ...general.map(marked), table([...head, "meaning and remedy"], cells)];
+}
+
+/** The guide's page with a table of the usual causes. */
+export const TROUBLESHOOTING_PAGE = "docs/guide/troubleshooting.md";
+
+const BY_ORIGIN = "[Let the origin set the TTL](caching.md#let-the-origin-set-the-ttl).";
+const BY_COOKIE = "Try a private window, and [list your cookies](caching.md#cache-pages-that-depend-on-a-cookie).";
+
+/** The usual causes as `Cache-Status` shows them, each with the guide's pointer to its task. */
+const USUAL_CAUSES: Readonly<Record<string, string>> = {
+  "detail=scout":
+    "Request it twice more. Each query makes a new URL, unless you [ignore the parameter](caching.md#ignore-a-query-parameter).",
+  "detail=method": "",
+  "detail=no-freshness": "Visitors with a session need a TTL for files too. See [Choose what is cached](caching.md).",
+  "detail=private": BY_ORIGIN,
+  "detail=no-store": BY_ORIGIN,
+  "detail=form-token": "",
+  "detail=fragment": "",
+  "detail=header-token": "",
+  "detail=bypass-cookie": BY_COOKIE,
+  "detail=compared": BY_COOKIE,
+  "detail=cookie": BY_COOKIE,
+  "fwd=bypass": 'Check the paths of the routes with `mode: "bypass"`.',
+  "fwd=stale": "If it happens every time, look for a cache at the origin that sends an `Age` above the TTL.",
+};
+
+/** The guide's page `text`, with a new table below the comment that announces it. */
+export function troubleshootingPage(text: string): string {
+  const rows = Object.entries(USUAL_CAUSES).map(([seen, task]) => {
+    const { text: cause, advice = "" } = explainCause(seen.replace(/.*=/, ""));
+    const remedy = marked(advice.replace(SEE_THE_ADVISOR, "").trim()).replace(/\]\((?=[\w-]+\.md)/g, "](../reference/");
+    return [code(seen), marked(sentence(cause)), `${remedy} ${task}`.trim()];
+  });
+  const generated = table(["you see", "cause", "remedy"], rows);
+  return text.replace(/(?<=generates this table .*-->\n\n)(?:\|.*\n)+/, () => `${generated}\n`);
 }
 
 /** The page. */
