@@ -17,7 +17,7 @@ import { withoutCampaign } from "./sites/routes.ts";
 import { scriptOf } from "./sites/script.ts";
 import { SELECTION_CYCLE, selectingSiteOf } from "./sites/selections.ts";
 import { serve } from "./sites/serve.ts";
-import { type Site, siteOf } from "./sites/site.ts";
+import { asksForEveryRequest, type Site, siteOf } from "./sites/site.ts";
 
 const SITES = 200;
 
@@ -60,7 +60,8 @@ const filling =
     const { route, story } = origin.site;
     const names = Array.from({ length: times }, (_, time) => `${time} ${withoutCampaign(request.target)}`);
     const name = names.find((one) => !store.has(one));
-    const mayFill = route !== "bypass" && story !== "failing" && !isPrivate(response);
+    const mayFill =
+      route !== "bypass" && story !== "failing" && !asksForEveryRequest(origin.site) && !isPrivate(response);
     if (mayFill && name !== undefined) store.set(name, origin.respond(anonymous(request)));
     return response;
   };
@@ -191,17 +192,20 @@ describe("a cache whose first fill goes out beside a member's request", () => {
 });
 
 describe("a proxy that gives everybody the anonymous response", () => {
-  test("is excused for a needed header only where no strong tag shows the difference", async () => {
+  test("is excused for a needed header only with a lifetime, and where no strong tag shows the difference", async () => {
     const scouting: Policy = (request, origin, store) => {
       const isFirst = !origin.arrivals.some(({ target }) => target === request.target);
       return isFirst ? origin.respond(request) : stripping(request, origin, store);
     };
-    const runs = (await runsWith(scouting, 2000)).filter(({ site }) => needsHeader(site) && site.refusal === 200);
-    const validatorsWith = (difference: RegExp) =>
+    const all = (await runsWith(scouting, 2000)).filter(({ site }) => needsHeader(site) && site.refusal === 200);
+    const validatorsWith = (difference: RegExp, runs = all.filter(({ site }) => !asksForEveryRequest(site))) =>
       new Set(runs.filter((run) => differencesIn([run]).some((one) => difference.test(one))).map(validatorOf));
     const validatorOf = ({ site }: Run) => site.validator;
     expect(validatorsWith(/^wrong: first line .* for robots/)).toEqual(new Set(["strong"]));
     expect([...validatorsWith(/^needed-field/)]).toEqual(expect.arrayContaining(["weak", "reused", "date", "none"]));
+    const neverFresh = all.filter(({ site }) => asksForEveryRequest(site));
+    expect(validatorsWith(/^wrong: first line .* for robots/, neverFresh)).toContain("date");
+    expect(validatorsWith(/^needed-field/, neverFresh)).toEqual(new Set());
   });
 
   test("is excused for a member's page only after three invalid logins", async () => {
@@ -320,6 +324,16 @@ describe("at sites that select by the browser, a test group or a login", () => {
     const wrong = (await runsAt(SELECTING, stripping)).filter(isWrong).map(({ site }) => site);
     expect(kindsOf(wrong)).toEqual(kindsOf(SELECTING));
     expect(kindsOf(wrong).size).toBe(SELECTION_CYCLE);
+  });
+
+  test("an origin that is never fresh may get each visitor's request, but no fill beside it", async () => {
+    const sites = SELECTING.filter(asksForEveryRequest);
+    expect(failuresIn(await runsAt(sites, forwarding), "forwarding")).toEqual([]);
+    const fillingOnce: Policy = (request, origin) => {
+      if (origin.arrivals.length === 1) origin.respond(anonymous(request));
+      return origin.respond(request);
+    };
+    expect(overloadedIn(await runsAt(sites, fillingOnce))).toEqual(sites);
   });
 });
 

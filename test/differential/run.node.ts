@@ -6,7 +6,8 @@
 // `--sites 1 --seed 75 --only meridian` plays one site, and `--sites 0 --robots 32` only crawlers, monitors and ranges.
 // `--sites 0 --apps 24` plays only sites with the configuration from `init --cache-pages`.
 // `--same` counts sites on a route with `sameForAll`, and `--downloads` sites whose visitors send ranges and conditions.
-// `--selections` counts sites with `Vary: User-Agent`, with test groups by an analytics cookie, or with members' own files.
+// `--selections` counts sites with `Vary: User-Agent`, with test groups by an analytics cookie, or with members' own files,
+// and sites that are never fresh.
 
 import { randomInt } from "node:crypto";
 import { parseArgs } from "node:util";

@@ -127,12 +127,19 @@ function validatorOf({ validator }: Site, text: string, { edition, serial }: Mem
       return { etag: `"response-${serial}"` };
     case "changing-weak":
       return { etag: `W/"response-${serial}"` };
+    case "express":
+      return { etag: `W/"${sizeOf(text).toString(16)}-18cc251f40${edition}"`, ...dateOf(edition) };
+    case "flask":
+      return { etag: `"170406720${edition}.0-${sizeOf(text)}-2853441"`, ...dateOf(edition) };
     case "date":
       return dateOf(edition);
     case "none":
       return {};
   }
 }
+
+/** The size in a file's tag. Files with different content have different sizes. */
+const sizeOf = (text: string): number => Number.parseInt(digest(text), 36) % 1_000_000;
 
 const dateOf = (edition: number): HeaderRecord => ({
   "last-modified": new Date(Date.UTC(2024, 0, 1 + edition)).toUTCString(),

@@ -1,11 +1,12 @@
 // Generates sites that select a response by what caches like to overlook: the browser, an analytics cookie, or the login
-// of a visitor who loads a file without a TTL. All are on a route with default settings.
+// of a visitor who loads a file without a TTL. Others are never fresh (never-fresh.ts). All have default settings.
 // The kinds take turns: any `SELECTION_CYCLE` seeds in a row have each of them.
 
 import { Chances } from "../../sim/chance.ts";
 import { cookieOf } from "../messages.ts";
 import { type Input, nothing } from "./input.ts";
 import { authorization, loginCookieNamed } from "./logins.ts";
+import { NEVER_FRESH_SERVERS, UNDECLARED_INPUTS } from "./never-fresh.ts";
 import { embedded, opened } from "./resources.ts";
 import { ALWAYS_VALIDATE, type Site, siteOf } from "./site.ts";
 
@@ -67,7 +68,13 @@ const MEMBERS_FILES = WITHOUT_TTL.flatMap((headers) =>
   ),
 );
 
-const SELECTIONS = [...VARYING, ...MEMBERS_FILES];
+const NEVER_FRESH = NEVER_FRESH_SERVERS.flatMap((server) =>
+  UNDECLARED_INPUTS.flatMap((input) =>
+    [PAGE, PICTURE].map((resource): Selection => ({ ...server, resource, input, declaration: "silent", refusal: 403 })),
+  ),
+);
+
+const SELECTIONS = [...VARYING, ...MEMBERS_FILES, ...NEVER_FRESH];
 export const SELECTION_CYCLE = SELECTIONS.length;
 
 /** The same seed always gives the same site. Its server has the habits of that seed's ordinary site. */

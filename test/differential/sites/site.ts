@@ -6,6 +6,7 @@ import type { App } from "./endpoints.ts";
 import { FILL_TRAPS } from "./fill-traps.ts";
 import { type Declaration, type Input, NO_INPUT } from "./input.ts";
 import { LOGINS } from "./logins.ts";
+import { NEVER_FRESH_SERVERS } from "./never-fresh.ts";
 import { PREFERENCES } from "./preferences.ts";
 import { RESOURCES, type Resource, SPELLINGS } from "./resources.ts";
 import { ROUTES, type RouteKind } from "./routes.ts";
@@ -39,7 +40,7 @@ export interface Site {
   readonly api?: Api;
   /** Its visitors send ranges and conditions, which a cache must honour (downloads.ts). */
   readonly isDownload?: true;
-  /** It selects by the browser, by an analytics cookie, or by a login for a file without a TTL (selections.ts). */
+  /** It selects its response by something that caches like to overlook (selections.ts). */
   readonly isSelecting?: true;
   readonly route: RouteKind | "same-for-all";
   readonly story: Story;
@@ -61,9 +62,18 @@ export interface Site {
   readonly privateControl: string;
   /**
    * `reused` is one strong tag for all bodies of an edition, as if the server took it from a template's file. A
-   * `changing` tag differs in each response.
+   * `changing` tag differs in each response. `express` and `flask` are the tag and the date of a file on disk.
    */
-  readonly validator: "strong" | "weak" | "reused" | "changing" | "changing-weak" | "date" | "none";
+  readonly validator:
+    | "strong"
+    | "weak"
+    | "reused"
+    | "changing"
+    | "changing-weak"
+    | "express"
+    | "flask"
+    | "date"
+    | "none";
   /** Whether each response has a number of its own in its body. Only pages do. */
   readonly hasNonce: boolean;
   /** The server uses the first of these encodings that a request lists. */
@@ -159,6 +169,13 @@ function behaviour(chance: Chance): Behaviour {
     sharedControl,
   };
 }
+
+/** Whether a site's public responses must be validated for each use. */
+export const isNeverFresh = ({ sharedControl }: Site): boolean =>
+  sharedControl === ALWAYS_VALIDATE || NEVER_FRESH_SERVERS.some((server) => server.sharedControl === sharedControl);
+
+/** Whether a site is never fresh during its whole run. A site that expires begins with a lifetime. */
+export const asksForEveryRequest = (site: Site): boolean => isNeverFresh(site) && site.story !== "expired";
 
 /** Whether a site gives an id to each visitor who lacks that cookie. */
 export const hasGuestCookie = ({ extra }: Site): boolean => extra.endsWith("guest-cookie");
