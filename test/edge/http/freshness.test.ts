@@ -60,6 +60,8 @@ describe("a static file gets a guessed lifetime", () => {
 describe("assetSeconds", () => {
   const SCRIPT = { "content-type": "text/javascript", "cache-control": "public, max-age=0" };
   const ON_DISK = { ...SCRIPT, ...DATED, "accept-ranges": "bytes" };
+  const HOSTED = { ...SCRIPT, "cache-control": "public, max-age=0, must-revalidate" };
+  const DIGEST = { etag: 'W/"ab19e3cc3ec11891bfc08153a5dfdea6"' };
 
   test.each<Sent>([
     ON_DISK,
@@ -67,6 +69,7 @@ describe("assetSeconds", () => {
     { ...SCRIPT, ...DATED, etag: 'W/"a"' },
     { ...DATED, "content-type": "text/css", etag: '"a"' },
     { ...DATED, "content-type": "text/css" },
+    { ...HOSTED, ...DIGEST },
   ])("applies to a file with %j, in every encoding", (headers) => {
     const encoded = Object.fromEntries(headersInEncoding(identityHeaders(headersOf(headers)), "br"));
     for (const stored of [headers, encoded]) expect(freshSeconds(stored, { assetSeconds: 300 })).toBe(300);
@@ -75,6 +78,8 @@ describe("assetSeconds", () => {
   test.each<[string, Sent, number?]>([
     ["a generated script", SCRIPT],
     ["a script that Express renders", { ...SCRIPT, etag: 'W/"a"' }],
+    ["a script that Express renders on Vercel", { ...HOSTED, etag: 'W/"1a-Kq5sNclPz7QV2+lfQIuc6R7oRu0"' }],
+    ["a script that Rails renders", { ...SCRIPT, ...DIGEST, "cache-control": "max-age=0, must-revalidate" }],
     ["a captcha without headers", { "content-type": "image/png" }],
     ["a captcha with a strong tag", { "content-type": "image/png", "cache-control": "max-age=0", etag: '"a"' }],
     ["an invoice with only a date", { ...SCRIPT, ...DATED, "content-type": "application/pdf" }],
