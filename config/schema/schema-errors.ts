@@ -45,7 +45,7 @@ function describe(issue: Issue, path: Path, schema: z.ZodType, input: unknown): 
       const value = valueAt(input, path);
       if (path.at(-1) === "ttl" && typeof value === "number")
         return at(
-          `must be an object. Write ttl: { defaultSeconds: ${value} } for responses without a lifetime, or { edgeSeconds: ${value} } to override the origin's`,
+          `must be an object. Write ttl: { pageSeconds: ${value} } for pages without a TTL, or { assetSeconds: ${value} } for such files`,
         );
       const known = issue.expected === "object" ? knownFields(schema, path) : [];
       const fields = known.length === 0 ? "" : `; its fields are ${known.join(", ")}`;
