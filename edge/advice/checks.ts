@@ -5,9 +5,9 @@
 import { explainCause } from "../../config/runtime/explain/causes.ts";
 import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import { isCredential, kindOfHeader } from "../http/credentials.ts";
+import { STRANGER_ADDRESS } from "../request/forwarded.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import type { Evidence } from "./evidence.ts";
-import { exceptionSteps } from "./exceptions.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
 import { type DraftAdvice, headerName, type Misses } from "./remedies.ts";
 import { changeSteps } from "./route-steps.ts";
@@ -28,31 +28,22 @@ export function checksOf(misses: readonly RoutedMiss[], evidence: Evidence): Dra
   });
 }
 
-/** Advice for URLs whose fills have used up a rate limit of the origin. `ofRoute`: all misses of their route. */
-export function limitedFills(
-  misses: readonly RoutedMiss[],
-  ofRoute: readonly RoutedMiss[],
-  evidence: Evidence,
-  names: Set<string>,
-): DraftAdvice[] {
+/**
+ * Advice for URLs whose fills have used up a rate limit of the origin. `forward: "all"` is no remedy: it would give
+ * fills a visitor's address, perhaps one that may see more than others.
+ */
+export function limitedFills(misses: readonly RoutedMiss[]): DraftAdvice[] {
   const limited = misses.filter(({ miss, route }) => miss.cause === "fill-limited" && route.forward !== "all");
   const [first, ...others] = limited;
   if (first === undefined) return [];
-  const change = { route: first.route, target: { ...first.route, forward: "all" as const }, misses: limited };
-  const exceptions = exceptionSteps(change, ofRoute, evidence, names);
-  const text = `Exempt fills from that limit. Or send them with a visitor's address, and set on the route ${first.route.name}${first.route.sameForAll ? ", in place of sameForAll" : ""}:`;
+  const text = `Exempt ${STRANGER_ADDRESS} from your origin's rate limits and bans, but allow it nothing that a visitor may not see.`;
   return [
     {
       kind: "check",
       misses: [first, ...others],
       requests: limited.reduce((sum, { requests }) => sum + requests, 0),
       finding: `${explainCause("fill-limited").text}.`,
-      ...(exceptions === undefined
-        ? { steps: [{ text: "Exempt fills from that limit.", lines: [] }] }
-        : {
-            steps: [...exceptions, { text, lines: ['forward: "all",'] }],
-            price: "With that setting, any header outside Vary can shape a response that other visitors get.",
-          }),
+      steps: [{ text, lines: [] }],
     },
   ];
 }
@@ -97,7 +88,7 @@ function refusedFills(misses: Misses, { traffic }: Evidence): DraftAdvice {
     kind: "check",
     misses,
     requests: misses.reduce((sum, { requests }) => sum + requests, 0),
-    finding: `the origin responds to visitors differently than to Meridian's own request for the cache, the fill. They sent ${lacking}, and the fill did not.`,
+    finding: `the origin responds to visitors differently than to Meridian's own request for the cache, the fill. They sent ${lacking}, and the fill did not. A rate limit or a ban may also refuse its address, ${STRANGER_ADDRESS}.`,
     steps: [
       {
         text: traffic

@@ -157,6 +157,7 @@ export class LargeResponse {
     const headSeen = join(meta.seen ?? EMPTY_VECTOR, meta.vector ?? EMPTY_VECTOR);
     let first: BegunResponse["first"];
     let requested = 0;
+    let hasBegun = false;
     const open = async (index: number, need: Need): Promise<OpenedSegment> => {
       // Decide now which segment is the first, because concurrent ones arrive in any order.
       const isFirst = requested === 0;
@@ -187,11 +188,12 @@ export class LargeResponse {
         from === "owner" ? "slow-start" : this.#windowMode,
       );
       if (fetchFromOrigin === undefined) return joined;
-      return resuming(joined, segments, range, async (part) => {
+      const fetchPart: FetchPart = async (part) => {
         const rest = await fetchFromOrigin(part);
         first ??= rest;
         return rest;
-      });
+      };
+      return resuming(joined, segments, range, { fetchPart, hasBegun: () => hasBegun });
     });
     const source = sourceOf(response.body);
     const taken: Uint8Array[] = [];
@@ -204,6 +206,7 @@ export class LargeResponse {
       if (!(cause instanceof SegmentError)) return SEGMENT_FAILURES.broken;
       return cause.reason === "replaced" ? { kind: "replaced" } : cause.reason;
     }
+    hasBegun = true;
     const rest: ByteSource = { read: async () => taken.shift() ?? source.read(), cancel: () => source.cancel() };
     const length = Number(response.headers.get("content-length"));
     return { kind: "begun", response: { ...response, body: { kind: "stream", length, open: () => rest } }, first };

@@ -1,5 +1,5 @@
-// Continues a large response from the origin when the owner of a segment has a full disk or gets a challenge, so that
-// this costs hits and not the download. The rest takes one request, and is not stored.
+// Continues a large response with the visitor's own request if the origin refuses a segment, or the segment's owner has
+// a full disk. That costs hits, and not the download. The rest takes one request, and is not stored.
 // It is accepted only from the same version.
 
 import { partOf, sourceOf } from "../body/body-parts.ts";
@@ -16,12 +16,22 @@ import { coveredBy } from "./segments.ts";
 export type FetchPart = (part: HeadersList) => Promise<UpstreamResponse>;
 
 /** The failures that concern only a segment's owner, so that the edge's own request may succeed. */
-const RESUMABLE: readonly SegmentError["reason"][] = [SEGMENT_FAILURES.noStorage, ORIGIN_FAILURES.challenged];
+const RESUMABLE: readonly SegmentError["reason"][] = [
+  SEGMENT_FAILURES.noStorage,
+  SEGMENT_FAILURES.refused,
+  ORIGIN_FAILURES.challenged,
+];
 
 /**
  * Streams a range of an object from `segments`. If a shard cannot supply a segment, fetches the rest from the origin.
+ * `hasBegun`: the client may have got bytes of the response, so no other response can replace it.
  */
-export function resuming(segments: ByteSource, set: SegmentSet, range: ByteRange, fetchPart: FetchPart): ByteSource {
+export function resuming(
+  segments: ByteSource,
+  set: SegmentSet,
+  range: ByteRange,
+  { fetchPart, hasBegun }: { readonly fetchPart: FetchPart; readonly hasBegun: () => boolean },
+): ByteSource {
   let source = segments;
   let position = range.first;
   let isCancelled = false;
@@ -29,7 +39,10 @@ export function resuming(segments: ByteSource, set: SegmentSet, range: ByteRange
     try {
       return await source.read();
     } catch (cause) {
-      if (!(cause instanceof SegmentError) || !RESUMABLE.includes(cause.reason)) throw cause;
+      if (!(cause instanceof SegmentError)) throw cause;
+      // A 403 or a challenge page looks like a replaced object. Before the first byte, the request begins again.
+      const isResumable = cause.reason === "replaced" ? hasBegun() : RESUMABLE.includes(cause.reason);
+      if (!isResumable) throw cause;
       const rest = await restOf(set, { first: position, last: range.last }, fetchPart);
       if (rest === undefined) throw cause;
       source = rest;

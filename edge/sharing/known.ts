@@ -17,7 +17,7 @@
 // - A new URL has spare fills. It is new in each variant, after a purge if its content has changed or it had hits, and
 //   when predictor.ts has forgotten it.
 // - A URL whose fills were refused gets one after `RETRY_VISITORS`. Otherwise one bad moment would keep it out of the
-//   cache until its next purge. After a 429 it also gets one whenever `Retry-After` has passed.
+//   cache until its next purge. After a `Refusal` it also gets one whenever that has ended.
 // - After an error or a response that cannot be shared, each encoding of a crowd sends its own request.
 // - A shared response that outlives its lease on the way is requested again (serve/fetch-from-regions.ts). That reaches
 //   the origin if the response is an error, or must be validated each time.
@@ -60,6 +60,14 @@ export type Fills =
   | { readonly kind: "doubted"; readonly scout: ResponseOutline; readonly fill?: ResponseOutline | undefined }
   | { readonly kind: "refused"; readonly scout: ResponseOutline; readonly reason: Disagreement };
 
+/** A fill's 429, quick 5xx or closed connection. The origin may refuse only the address that all fills have. */
+export interface Refusal {
+  /** When the next fill may be sent. */
+  readonly endsAt: EpochMillis;
+  /** Whether rate limits usually refuse in this way. That decides only which cause the owner is shown. */
+  readonly isLimit: boolean;
+}
+
 export interface Known {
   readonly fills: Fills;
   /**
@@ -89,11 +97,9 @@ export interface Known {
    */
   readonly passed: number;
   readonly retryAfter: number;
-  /** Present if the last fill got a 429: when the next may be sent. */
-  readonly limitEndsAt?: EpochMillis | undefined;
-  /**
-   * Hashes of the last two client addresses that got a 429 for a whole request. A cacheable response resets the list.
-   */
+  /** Present if the origin has refused the last fill. */
+  readonly refusal?: Refusal | undefined;
+  /** Hashes of the last two client addresses that got an error for a whole request, since a cacheable response. */
   readonly limitedClients?: readonly string[] | undefined;
   /** When the last background fill was sent. */
   readonly triedAt: EpochMillis;
@@ -121,7 +127,7 @@ export const NOTHING_KNOWN: Known = {
   triedAt: epochMillis(0),
 };
 
-/** Whether the origin sends 429 to visitors in general. A single client may just have used up its own quota. */
+/** Whether the origin sends errors to visitors in general. A single client may just have used up its own quota. */
 export const limitsEverybody = ({ limitedClients = [] }: Known): boolean => limitedClients.length > 1;
 
 /** The response that the next fill has to match. */

@@ -221,6 +221,17 @@ describe("a lost connection", () => {
 });
 
 describe("the breaker of an origin", () => {
+  test("stays closed if the origin closes only the connections of fills", async () => {
+    const { world, client } = setUp({ breakerFailures: 2, retryBudget: 0 });
+    for (const index of [0, 1, 2, 3]) {
+      await start(world, client, { ...get(`/part-${index}`), isStranger: true });
+      world.at(index).respond(lost);
+      await world.settle();
+    }
+    await start(world, client);
+    expect(world.received).toHaveLength(5);
+  });
+
   test("refuses requests, with the time to wait, lets one probe through, and closes when it succeeds", async () => {
     const { world, client } = setUp({ breakerFailures: 2, breakerOpenSeconds: 5, retryBudget: 0 });
     for (const index of [0, 1]) {

@@ -161,7 +161,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "deployed/changed-keys",
     "deployed/kerberos",
     "deployed/strangers",
-    ...sites("graphql nginx-real-ip sveltekit"),
+    ...sites("graphql nginx-limits nginx-real-ip sveltekit"),
   ],
   "edge/ring/": ["scenario/region-shards", "platform/hot-keys"],
   "edge/route/": scenarios("places guides residency"),

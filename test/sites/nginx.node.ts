@@ -19,8 +19,8 @@ export interface Nginx {
   stop(): Promise<void>;
 }
 
-/** Starts nginx with these directives in its `server` block. */
-export async function startNginx(port: number, directives: string): Promise<Nginx> {
+/** Starts nginx with these directives in its `server` block, and `shared` in its `http` block. */
+export async function startNginx(port: number, directives: string, shared = ""): Promise<Nginx> {
   const folder = await mkdtemp(join(tmpdir(), "meridian-nginx-"));
   const root = join(folder, "site");
   const buffers = ["client_body", "fastcgi", "proxy", "scgi", "uwsgi"].map((name) => `${name}_temp_path ${name};`);
@@ -37,6 +37,7 @@ export async function startNginx(port: number, directives: string): Promise<Ngin
       ${buffers.join(" ")}
       gzip on;
       gzip_proxied any;
+      ${shared}
       server { listen 127.0.0.1:${port}; root ${root}; ${directives} }
     }`,
   );

@@ -79,11 +79,9 @@ describe.each([
     page,
   ],
   ["key.query", "key", many(8, (index) => `/a/${index}?gclid=1`, { ...HTML, ...CACHED }), page],
-  ["forward", "forward", many(8, page, { ...HTML, ...CACHED }, { cause: "fill-limited" }), page],
 ])("advice for %s", (_, setting, misses, pathOf, more = {}) => {
   const type = { "content-type": misses[0].miss.fields["content-type"] };
   const member = { request: { cookie: "kunde=ann" }, cause: "private" };
-  const told = (text: string): string => text.replace(/Exempt fills.* and set on the route/, "Set on the route");
 
   describe.each([
     ["that others have read", 0],
@@ -97,7 +95,7 @@ describe.each([
       ["a redirect that is only remembered", [], [{ kind: "redirect", url: `http://site.test${path}` }]],
       ["a private response", [seen(path, { ...type, "cache-control": "private" }, member)], []],
     ])("after %s", (_, own, hazards) => {
-      const text = told(textOn([...misses, ...own], { ...more, hazards }));
+      const text = textOn([...misses, ...own], { ...more, hazards });
       expect(gained(text, path), text).not.toContain(setting);
       expect(gained(text, pathOf(1)), text).toContain(setting);
     });

@@ -9,8 +9,9 @@ import { BODY_MEMORY_BYTES, RESERVATION_MILLIS } from "../../../edge/body/memory
 import { discard } from "../../../edge/body/source.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { setWaits } from "../../../edge/local/lift-timeouts.ts";
-import { SEGMENT_FAILURES } from "../../../edge/tier/failures.ts";
-import type { TierResponse } from "../../../edge/tier/tier.ts";
+import { originFailed, SEGMENT_FAILURES } from "../../../edge/tier/failures.ts";
+import type { TierResponse, UpstreamFailure } from "../../../edge/tier/tier.ts";
+import { originFailure } from "../../../origin/failure.ts";
 import { EdgeWorld } from "../../fixtures/edge-world.ts";
 import { bytesOf, LargeOrigin, taken, untilDone } from "../../fixtures/large-origin.ts";
 import { statusOf } from "../../fixtures/shard-world.ts";
@@ -208,25 +209,45 @@ describe("clients that read nothing", () => {
   });
 });
 
-describe("a download whose later segments belong to a shard with a full disk", () => {
-  async function download(route = {}, afterHead: Partial<LargeOrigin> = {}) {
-    const origin = new LargeOrigin(TOTAL);
-    const world = new EdgeWorld(route);
-    const segment: typeof world.owners.segment = async (request) =>
-      request.context.segment?.index === 0 ? world.owners.segment(request) : SEGMENT_FAILURES.noStorage;
-    const invocation = { segmentOwners: () => ({ ...world.owners, segment }), fetchFromOrigin: world.heldUpstream };
-    const begin = async (headers = {}) => {
-      const reply = await untilDone(world, origin, world.reply(headers, { invocation }));
-      if (reply.kind !== "response") throw new Error(reply.code);
-      return untilDone(world, origin, taken(reply.response as TierResponse));
-    };
-    for (let round = 0; round < 3; round += 1) await begin({ range: "bytes=0-0" });
-    Object.assign(origin, afterHead, { requests: [] });
-    const { bytes, broke } = await begin({ range: "bytes=0-" });
-    await world.settle();
-    expect(Buffer.compare(bytes, bytesOf(1, 0, bytes.length - 1))).toBe(0);
-    return { broke, requests: origin.requests, records: [...world.dataCentre.records.keys()] };
-  }
+/** The origin's response to a segment's fill, or the failure that takes its place. */
+type Fate = number | UpstreamFailure;
+
+async function downloadWith(fate: Fate, route = {}, afterHead: Partial<LargeOrigin> = {}) {
+  const origin = new LargeOrigin(TOTAL);
+  const world = new EdgeWorld(route);
+  const segment: typeof world.owners.segment = async (request) =>
+    request.context.segment?.index !== 0 && fate === SEGMENT_FAILURES.noStorage ? fate : world.owners.segment(request);
+  const upstream = world.upstream;
+  world.upstream = async (request) => {
+    if ((request.context.segment?.index ?? 0) === 0) return upstream(request);
+    if (typeof fate !== "number") return fate;
+    const result = world.heldUpstream(request);
+    world.requests.pop()?.respond(fate, { "content-type": "text/html" }, "refused");
+    return result;
+  };
+  const invocation = { segmentOwners: () => ({ ...world.owners, segment }), fetchFromOrigin: world.heldUpstream };
+  const begin = async (headers = {}) => {
+    const reply = await untilDone(world, origin, world.reply(headers, { invocation }));
+    if (reply.kind !== "response") throw new Error(reply.code);
+    return untilDone(world, origin, taken(reply.response as TierResponse));
+  };
+  for (let round = 0; round < 3; round += 1) await begin({ range: "bytes=0-0" });
+  Object.assign(origin, afterHead, { requests: [] });
+  const { bytes, broke } = await begin({ range: "bytes=0-" });
+  await world.settle();
+  expect(Buffer.compare(bytes, bytesOf(1, 0, bytes.length - 1))).toBe(0);
+  return { broke, requests: origin.requests, records: [...world.dataCentre.records.keys()] };
+}
+
+describe.each<[string, Fate]>([
+  ["belong to a shard with a full disk", SEGMENT_FAILURES.noStorage],
+  ["get 429", 429],
+  ["get 503", 503],
+  ["get 403", 403],
+  ["get a challenge page", 200],
+  ["get their connections closed", originFailed(originFailure("connection_terminated"), "shop")],
+])("a download whose later segments %s", (_, fate) => {
+  const download = (route = {}, afterHead = {}) => downloadWith(fate, route, afterHead);
 
   test.each([
     ["honours", `${MiB}-${TOTAL - 1}`],
@@ -248,4 +269,9 @@ describe("a download whose later segments belong to a shard with a full disk", (
   test("breaks off if it is bound to its region", async () => {
     expect((await download({ residency: ["weur"] })).broke).toBe(true);
   });
+});
+
+test.each(["breaker-open", "queue-full"] as const)("after %s, no download goes on at the origin", async (error) => {
+  const { broke, requests } = await downloadWith(originFailed(originFailure(error), "shop"));
+  expect([broke, requests]).toEqual([true, []]);
 });

@@ -1,21 +1,35 @@
 // An origin that limits each address. All fills count as one client there.
 
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { STRANGER_ADDRESS } from "../../../edge/request/forwarded.ts";
 import type { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
-import { type Got, TwoTiers } from "../../fixtures/two-tiers.ts";
+import { originFailed } from "../../../edge/tier/failures.ts";
+import { originFailure } from "../../../origin/failure.ts";
+import { type Got, type Said, TwoTiers } from "../../fixtures/two-tiers.ts";
 import { adviceOn, printed } from "../advice/owner.ts";
 
 const CROWD = Array.from({ length: 12 }, (_, number) => `192.0.2.${number + 1}`);
 
+type How = Pick<Said, "status" | "tookMillis">;
+
+/** As in nginx, this status closes the connection. */
+const CLOSED = { status: 444 };
+const REFUSALS: How[] = [{ status: 503 }, { status: 500 }, CLOSED];
+
 /** A URL that was cached and purged. From then on, the addresses in `limited` get a 429 with these headers. */
-async function purged(limited: Set<string>, refusal: Record<string, string> = {}): Promise<TwoTiers> {
+async function purged(limited: Set<string>, refusal: Record<string, string> = {}, how: How = {}): Promise<TwoTiers> {
   let isLimiting = false;
   const cdn = new TwoTiers({}, ({ headers }) =>
     isLimiting && limited.has(headers.get("x-forwarded-for") ?? "")
-      ? { status: 429, headers: refusal }
+      ? { status: 429, headers: refusal, ...how }
       : { body: "[]", headers: { "content-type": "application/json", "cache-control": "public, max-age=600" } },
   );
+  const respond = cdn.shield.upstream;
+  cdn.shield.upstream = async (request) => {
+    const result = await respond(request);
+    for (const tier of isLimiting ? [cdn.shield, cdn.shard] : []) tier.now += how.tookMillis ?? 0;
+    return result.status === CLOSED.status ? originFailed(originFailure("connection_terminated"), "shop") : result;
+  };
   await inTurn(cdn);
   cdn.purge({ kind: "everything" });
   isLimiting = true;
@@ -66,7 +80,8 @@ test.each([
   await cdn.pass(seconds * 1_000 - 1);
   await inTurn(cdn);
   expect(cdn.records.at(-1)?.cause()).toBe("fill-limited");
-  expect(printed(adviceOn(cdn))).toMatch(/rate limit.*Exempt fills.*forward: "all"/s);
+  expect(printed(adviceOn(cdn))).toMatch(/rate limit.*Exempt 192\.88\.99\.1/s);
+  expect(printed(adviceOn(cdn))).not.toContain("forward");
   await cdn.pass(1);
   expect((await inTurn(cdn))[2].cache).toContain("shard;hit");
 });
@@ -104,3 +119,42 @@ test.each([{}, { "retry-after": "60" }])(
     }
   },
 );
+
+describe.each(REFUSALS)("an origin that refuses with %j", (how) => {
+  test.each([inTurn, atOnce, (cdn: TwoTiers) => atOnce(cdn, cdn.newEdge())])(
+    "refuses only a visitor who is above their own limit (%#)",
+    async (visit) => {
+      for (const greedy of [[], [CROWD[0]], [CROWD[1]]]) {
+        const cdn = await purged(new Set([STRANGER_ADDRESS, ...greedy]), {}, how);
+        for (let round = 0; round < 2; round += 1) expect(refused(await visit(cdn))).toEqual(greedy);
+      }
+    },
+  );
+
+  test("gets fills again after a minute, whatever its Retry-After says, and the owner is told the address", async () => {
+    const limited = new Set([STRANGER_ADDRESS]);
+    const cdn = await purged(limited, { "retry-after": "600" }, how);
+    await inTurn(cdn);
+    limited.clear();
+    await cdn.pass(59_999);
+    await inTurn(cdn);
+    expect(cdn.records.at(-1)?.cause()).toBe(how.status === 500 ? "fill-fails" : "fill-limited");
+    expect(printed(adviceOn(cdn))).toContain(STRANGER_ADDRESS);
+    await cdn.pass(1);
+    expect((await inTurn(cdn))[2].cache).toContain("shard;hit");
+  });
+
+  test("is spared the crowd if it refuses everybody", async () => {
+    const cdn = await purged(new Set([STRANGER_ADDRESS, ...CROWD]), {}, how);
+    for (const requests of [5, 2]) {
+      expect(refused(await atOnce(cdn))).toEqual(CROWD);
+      expect(cdn.seen.splice(0).length).toBeLessThanOrEqual(requests);
+    }
+  });
+});
+
+test("a visitor waits only once for a slow 503", async () => {
+  const cdn = await purged(new Set([STRANGER_ADDRESS, ...CROWD]), {}, { status: 503, tookMillis: 2_000 });
+  expect((await cdn.get("/a", {}, "GET", { address: CROWD[0] })).status).toBe(503);
+  expect(cdn.seen).toHaveLength(1);
+});
