@@ -60,7 +60,7 @@ export type Fills =
   | { readonly kind: "doubted"; readonly scout: ResponseOutline; readonly fill?: ResponseOutline | undefined }
   | { readonly kind: "refused"; readonly scout: ResponseOutline; readonly reason: Disagreement };
 
-/** A fill's 429, quick 5xx or closed connection. The origin may refuse only the address that all fills have. */
+/** A fill's 429, or its quick 5xx or closed connection. The origin may refuse only the address that all fills have. */
 export interface Refusal {
   /** When the next fill may be sent. */
   readonly endsAt: EpochMillis;

@@ -221,15 +221,17 @@ describe("a lost connection", () => {
 });
 
 describe("the breaker of an origin", () => {
-  test("stays closed if the origin closes only the connections of fills", async () => {
+  test.each([
+    { after: 1_999, breaker: "closed" },
+    { after: 2_000, breaker: "open" },
+  ])("is $breaker if the origin closes the connections of fills after $after ms", async ({ after, breaker }) => {
     const { world, client } = setUp({ breakerFailures: 2, retryBudget: 0 });
-    for (const index of [0, 1, 2, 3]) {
-      await start(world, client, { ...get(`/part-${index}`), isStranger: true });
-      world.at(index).respond(lost);
-      await world.settle();
-    }
+    for (const index of [0, 1, 2, 3]) await start(world, client, { ...get(`/part-${index}`), isStranger: true });
+    await world.advance(after);
+    for (const index of [0, 1, 2, 3]) world.at(index).respond(lost);
+    await world.settle();
     await start(world, client);
-    expect(world.received).toHaveLength(5);
+    expect(world.received).toHaveLength(breaker === "open" ? 4 : 5);
   });
 
   test("refuses requests, with the time to wait, lets one probe through, and closes when it succeeds", async () => {

@@ -1,6 +1,7 @@
 // An origin that limits each address. All fills count as one client there.
 
 import { describe, expect, test } from "vitest";
+import { millis } from "../../../config/runtime/units.ts";
 import { STRANGER_ADDRESS } from "../../../edge/request/forwarded.ts";
 import type { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import { originFailed } from "../../../edge/tier/failures.ts";
@@ -28,7 +29,8 @@ async function purged(limited: Set<string>, refusal: Record<string, string> = {}
   cdn.shield.upstream = async (request) => {
     const result = await respond(request);
     for (const tier of isLimiting ? [cdn.shield, cdn.shard] : []) tier.now += how.tookMillis ?? 0;
-    return result.status === CLOSED.status ? originFailed(originFailure("connection_terminated"), "shop") : result;
+    const closed = { ...originFailure("connection_terminated"), took: millis(how.tookMillis ?? 0) };
+    return result.status === CLOSED.status ? originFailed(closed, "shop") : result;
   };
   await inTurn(cdn);
   cdn.purge({ kind: "everything" });
@@ -153,8 +155,11 @@ describe.each(REFUSALS)("an origin that refuses with %j", (how) => {
   });
 });
 
-test("a visitor waits only once for a slow 503", async () => {
-  const cdn = await purged(new Set([STRANGER_ADDRESS, ...CROWD]), {}, { status: 503, tookMillis: 2_000 });
-  expect((await cdn.get("/a", {}, "GET", { address: CROWD[0] })).status).toBe(503);
+test.each([
+  { error: "503", how: { status: 503 }, status: 503 },
+  { error: "closed connection", how: CLOSED, status: 502 },
+])("a visitor waits only once for a slow $error", async ({ how, status }) => {
+  const cdn = await purged(new Set([STRANGER_ADDRESS, ...CROWD]), {}, { ...how, tookMillis: 2_000 });
+  expect((await cdn.get("/a", {}, "GET", { address: CROWD[0] })).status).toBe(status);
   expect(cdn.seen).toHaveLength(1);
 });
