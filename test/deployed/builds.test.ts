@@ -1,5 +1,5 @@
 // Shipping a build: a purge that spares immutable files, and a prefetch after it. A file that counts as warm outlasts the
-// next build, and no deleted file outlasts its retention. Every visitor meets a new isolate.
+// next build, and a deleted file outlasts its retention only for cached pages. Every visitor meets a new isolate.
 
 import { describe, expect, test } from "vitest";
 import { subresourceHeaders } from "../fixtures/browser-headers.ts";
@@ -258,12 +258,14 @@ describe("an expired script from a host that has cached it for a month", () => {
     return site;
   }
 
-  test("is kept for a cached page, until a week after its arrival", async () => {
+  test("is kept for as long as a cached page can name it, also beyond its retention", async () => {
     const routes = [{ name: "all", origin: "site", ttl: { pageSeconds: 3 * 86_400 } }];
     const site = await expiredSite({ config: { routes } });
     await site.restartAfter(6 * DAY);
     expect([await site.statusOf(SCRIPT, "AMS"), await site.statusOf(SCRIPT, "IAD")]).toEqual([200, 200]);
-    await site.restartAfter(1.1 * DAY);
+    await site.restartAfter(2.9 * DAY);
+    expect([await site.statusOf(SCRIPT, "AMS"), await site.statusOf(SCRIPT, "IAD")]).toEqual([200, 200]);
+    await site.restartAfter(0.2 * DAY);
     expect([await site.statusOf(SCRIPT, "AMS"), await site.statusOf(SCRIPT, "IAD")]).toEqual([404, 404]);
   });
 

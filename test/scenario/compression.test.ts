@@ -183,10 +183,10 @@ describe("text that the origin sends plain", () => {
     expect((await get("/known", "br", { "if-none-match": '"v2"' })).status).toBe(200);
   });
 
-  // A file, because a page without a lifetime is private.
+  // Without `stale-if-error`, a response that is never fresh is not shared.
   publish("/stale.css", {
     body: TEXT,
-    headers: { "content-type": "text/css", etag: '"v1"', "cache-control": "max-age=0" },
+    headers: { "content-type": "text/css", etag: '"v1"', "cache-control": "max-age=0, stale-if-error=600" },
   });
   test("is revalidated with the origin's own tag, and keeps its encoding", async () => {
     const first = await get("/stale.css", "br");

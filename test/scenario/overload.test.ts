@@ -53,8 +53,7 @@ test("an overloaded shard's clients get 503 with Retry-After, and no object is c
 });
 
 test("an overloaded shield is called once, and no other; what is stored is served stale", async () => {
-  // A file, because a page without a lifetime is private.
-  const headers = { "content-type": "text/css", "cache-control": "max-age=0", etag: '"1"' };
+  const headers = { "content-type": "text/css", "cache-control": "max-age=0, stale-if-error=600", etag: '"1"' };
   origin.pages.set("/old.css", { body: Buffer.from("old"), headers });
   const cacheStatus = async (): Promise<string | null> => {
     const response = await visit("/old.css");
