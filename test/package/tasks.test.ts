@@ -60,6 +60,8 @@ const [srcset, loader] = ["srcset=", "image-loader.js"].map((mark) => blocks.fin
 const [serverLines, ship] = ["# nginx", "--prefetch dist"].map((mark) =>
   blocks.find(({ text }) => text.includes(mark)),
 );
+/** test/sites/nginx-limits.test.ts runs these lines. */
+const exemption = blocks.find(({ text }) => text.includes("limit_req_zone"));
 /** An example without a configuration of its own has the one that a reader begins with. */
 const FIRST_CONFIG = blocksOf(pages.find(({ path }) => path.endsWith("your-site.md"))?.text ?? "").find(
   ({ file }) => file === CONFIG,
@@ -124,6 +126,7 @@ test("every block is a file that has a check, a check, an origin's headers, test
     ...recipes,
     srcset,
     loader,
+    exemption,
     serverLines,
     player,
   ]);
