@@ -375,5 +375,5 @@ test.each<[rules: object, errors: string[]]>([
 test("a number for ttl gets an error with the lines that may be meant", () => {
   const config = { origins: { site: { url: "https://a.example" } }, regions: { weur: {} } };
   const result = validate({ ...config, routes: [{ name: "all", origin: "site", ttl: 60 }] });
-  expect(JSON.stringify(result)).toContain("ttl: { defaultSeconds: 60 }");
+  expect(JSON.stringify(result)).toMatch(/ttl: \{ pageSeconds: 60 \}.*\{ assetSeconds: 60 \}/);
 });
