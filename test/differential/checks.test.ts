@@ -17,7 +17,7 @@ import { withoutCampaign } from "./sites/routes.ts";
 import { scriptOf } from "./sites/script.ts";
 import { SELECTION_CYCLE, selectingSiteOf } from "./sites/selections.ts";
 import { serve } from "./sites/serve.ts";
-import { asksForEveryRequest, type Site, siteOf } from "./sites/site.ts";
+import { expectsEveryRequest, type Site, siteOf } from "./sites/site.ts";
 
 const SITES = 200;
 
@@ -61,7 +61,7 @@ const filling =
     const names = Array.from({ length: times }, (_, time) => `${time} ${withoutCampaign(request.target)}`);
     const name = names.find((one) => !store.has(one));
     const mayFill =
-      route !== "bypass" && story !== "failing" && !asksForEveryRequest(origin.site) && !isPrivate(response);
+      route !== "bypass" && story !== "failing" && !expectsEveryRequest(origin.site) && !isPrivate(response);
     if (mayFill && name !== undefined) store.set(name, origin.respond(anonymous(request)));
     return response;
   };
@@ -198,12 +198,12 @@ describe("a proxy that gives everybody the anonymous response", () => {
       return isFirst ? origin.respond(request) : stripping(request, origin, store);
     };
     const all = (await runsWith(scouting, 2000)).filter(({ site }) => needsHeader(site) && site.refusal === 200);
-    const validatorsWith = (difference: RegExp, runs = all.filter(({ site }) => !asksForEveryRequest(site))) =>
+    const validatorsWith = (difference: RegExp, runs = all.filter(({ site }) => !expectsEveryRequest(site))) =>
       new Set(runs.filter((run) => differencesIn([run]).some((one) => difference.test(one))).map(validatorOf));
     const validatorOf = ({ site }: Run) => site.validator;
     expect(validatorsWith(/^wrong: first line .* for robots/)).toEqual(new Set(["strong"]));
     expect([...validatorsWith(/^needed-field/)]).toEqual(expect.arrayContaining(["weak", "reused", "date", "none"]));
-    const neverFresh = all.filter(({ site }) => asksForEveryRequest(site));
+    const neverFresh = all.filter(({ site }) => expectsEveryRequest(site));
     expect(validatorsWith(/^wrong: first line .* for robots/, neverFresh)).toContain("date");
     expect(validatorsWith(/^needed-field/, neverFresh)).toEqual(new Set());
   });
@@ -327,7 +327,7 @@ describe("at sites that select by the browser, a test group or a login", () => {
   });
 
   test("an origin that is never fresh may get each visitor's request, but no fill beside it", async () => {
-    const sites = SELECTING.filter(asksForEveryRequest);
+    const sites = SELECTING.filter(expectsEveryRequest);
     expect(failuresIn(await runsAt(sites, forwarding), "forwarding")).toEqual([]);
     const fillingOnce: Policy = (request, origin) => {
       if (origin.arrivals.length === 1) origin.respond(anonymous(request));

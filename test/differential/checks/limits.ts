@@ -6,7 +6,7 @@ import { statesTtl } from "../messages.ts";
 import type { Exchange, Run } from "../play.ts";
 import { endpointOf } from "../sites/endpoints.ts";
 import { COMMON_NAMES } from "../sites/logins.ts";
-import { asksForEveryRequest, type Site } from "../sites/site.ts";
+import { expectsEveryRequest, type Site } from "../sites/site.ts";
 import { anonymousResponse, bringsBody, differByStrongTags, isSameKind, rightResponse, variantOf } from "./expected.ts";
 
 /**
@@ -31,7 +31,7 @@ export function limitFor(run: Run, exchange: Exchange): Limit | undefined {
     const isDeclared = site.declaration === "vary" && (site.input.header ?? "") in exchange.visitor.trait.headers;
     return isDeclared ? undefined : "wrong-word";
   }
-  if (asksForEveryRequest(site)) return undefined;
+  if (expectsEveryRequest(site)) return undefined;
   if (isAssetByVisitor(site) && statesTtl(anonymousResponse(site, exchange))) return "asset";
   if (dependsOnVisitor(site) && !isKnownLogin(exchange) && followsHarmlessValues(run, exchange)) return "three-values";
   return needsHeader(site) && !showsNeededHeader(run, exchange) ? "needed-field" : undefined;

@@ -175,7 +175,7 @@ export const isNeverFresh = ({ sharedControl }: Site): boolean =>
   sharedControl === ALWAYS_VALIDATE || NEVER_FRESH_SERVERS.some((server) => server.sharedControl === sharedControl);
 
 /** Whether a site is never fresh during its whole run. A site that expires begins with a lifetime. */
-export const asksForEveryRequest = (site: Site): boolean => isNeverFresh(site) && site.story !== "expired";
+export const expectsEveryRequest = (site: Site): boolean => isNeverFresh(site) && site.story !== "expired";
 
 /** Whether a site gives an id to each visitor who lacks that cookie. */
 export const hasGuestCookie = ({ extra }: Site): boolean => extra.endsWith("guest-cookie");
