@@ -310,6 +310,8 @@ export const EXAMPLES = {
     clock: [{ inTimerMillis: 1, afterTimerMillis: 52, passedMillis: 53 }],
     brokenBodies: { made: "broke-off", forwarded: "broke-off" },
     fetchMillis: [41, 42, 42, 43, 44, 44, 45, 47],
+    fetcher: { startMillis: 110, callMillis: 2 },
+    isUnlimited: false,
     urls: [{ replies: [{ status: 200, fields: { etag: '"7"' } }, { fault: "no response in time" }] }],
   },
   originTimes: {

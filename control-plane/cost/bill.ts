@@ -20,6 +20,9 @@ const EDGE_MILLIS = 2;
 /** The average size of a response: an assumption, as in `test/cost/`. */
 const RESPONSE_BYTES = 45_000;
 
+/** The most time that fetchers add for a miss from afar, in seconds, with the origin of `test/cost/`. */
+const FETCHER_SECONDS = 0.3;
+
 /**
  * The usage of one heartbeat of a hub, besides its requests, as measured in `test/cost/`. The hub writes one row for
  * its alarm and one for its hearing.
@@ -101,31 +104,31 @@ export function tierUsageOf(traffic: Traffic, measured: readonly Measured[]): Ti
 }
 
 /** Estimates the bill for a month of `traffic` from the measured usage. */
-export const billOf = (traffic: Traffic, measured: readonly Measured[]): Bill =>
-  billBy(traffic, measured, ratiosOf(traffic, measured));
+export const billOf = (traffic: Traffic, measured: readonly Measured[]): Bill => billBy(traffic, measured, 0);
 
 /**
- * The monthly bill if no Durable Object ever sleeps. Slow clients and downloads keep objects awake, and were not
+ * The monthly bill if no shard, hub or meter ever sleeps. Slow clients and downloads keep them awake, and were not
  * measured.
  */
 export const alwaysAwakeBill = (traffic: Traffic, measured: readonly Measured[]): Bill =>
-  billBy(traffic, measured, { ...ratiosOf(traffic, measured), activeSeconds: Number.MAX_VALUE });
+  billBy(traffic, measured, awakeSecondsOf(traffic));
 
-function billBy(traffic: Traffic, measured: readonly Measured[], ratios: Ratios): Bill {
-  const { requests, regions, shards, shelfMiB } = traffic;
+/** A whole month for each region's shards, hub and meter. */
+const awakeSecondsOf = ({ regions, shards }: Traffic): number => regions * (shards + 2) * MONTH_SECONDS;
+
+function billBy(traffic: Traffic, measured: readonly Measured[], minActiveSeconds: number): Bill {
+  const { requests, regions, shards, hits, shelfMiB } = traffic;
+  const ratios = ratiosOf(traffic, measured);
   const thousands = requests / 1000;
   const { shard, lease, shield, hub, meter, alarm } = ratios;
   const beats = heartbeatsOf(traffic, measured);
-  // Caps the billed time at the whole month for each region's shards, hub and meter.
-  const activeSeconds = Math.min(
-    thousands * ratios.activeSeconds + beats.activeSeconds,
-    regions * (shards + 2) * MONTH_SECONDS,
-  );
+  const maxActiveSeconds = awakeSecondsOf(traffic) + requests * (1 - hits) * FETCHER_SECONDS;
+  const activeSeconds = Math.min(thousands * ratios.activeSeconds + beats.activeSeconds, maxActiveSeconds);
   return priced({
     workerRequests: requests,
     workerMillis: requests * EDGE_MILLIS,
     objectRequests: thousands * (shard + lease + shield + hub + meter + alarm) + beats.requests,
-    objectDuration: activeSeconds * OBJECT_GIGABYTES,
+    objectDuration: Math.max(activeSeconds, minActiveSeconds) * OBJECT_GIGABYTES,
     rowsWritten: thousands * ratios.rowsWritten + beats.rowsWritten,
     rowsRead: thousands * ratios.rowsRead,
     // An upper bound: a site that is smaller than the shards' disks stores less.

@@ -14,6 +14,7 @@ export interface Ratios {
   readonly confirmations: number;
   /** Renewals of an edge's lease, while its copies serve requests. */
   readonly lease: number;
+  /** Requests from shards to shields and to fetchers. */
   readonly shield: number;
   readonly hub: number;
   readonly meter: number;

@@ -7,7 +7,7 @@ import type { ImageReason } from "../../config/runtime/explain/image-reasons.ts"
 import { hasOwnCredential } from "../http/credentials.ts";
 import { membersOf } from "../http/list.ts";
 import { ownNames } from "../http/vary.ts";
-import type { AdmittedRequest, ImageChoice } from "../request/admit.ts";
+import type { AdmittedRequest } from "../request/admit.ts";
 import { IMAGE_HEADER, isImage, JPEG, typeByName, widthIn, withoutSize } from "../request/image-url.ts";
 import { withoutCredentials } from "../request/keyed-headers.ts";
 import { equalsFill } from "../sharing/suitability.ts";
@@ -61,13 +61,6 @@ export function forImage(serving: AdmittedRequest): AdmittedRequest {
   const sharing = { ...serving.sharing, logins: undefined, fill: needsNoScout ? { cookies: [] } : IMAGE_FILL };
   return { ...original, headers: sent, sharing, image: { kind: "rendition", width, format, original } };
 }
-
-/**
- * Whether a request must go through the shield, and never straight to the origin. Only a shield makes renditions, or
- * learns from an image's scout.
- */
-export const needsShield = (image: ImageChoice | undefined): boolean =>
-  image?.kind === "rendition" || image?.kind === "scout";
 
 const acceptedTypes = (accept: string): string[] =>
   membersOf(accept.toLowerCase())

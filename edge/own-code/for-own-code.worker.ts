@@ -10,6 +10,7 @@ import { after } from "../../config/runtime/time/timers.worker.ts";
 import { decoded, type View, withUrl } from "./decoded.worker.ts";
 import { encoded, rewritePlainly } from "./encoded.worker.ts";
 import { withOwnSite } from "./plain-fetch.worker.ts";
+import { poolBindings, pooled } from "./pooled-fetch.worker.ts";
 
 export interface Handler {
   fetch(request: Request, env: Environment, ctx: ExecutionContext): Response | Promise<Response>;
@@ -59,7 +60,8 @@ export function forOwnCode(meridian: Meridian, platform: Platform, ownEncodings?
     visit?.calls.push({ request, response, view });
     return withUrl(view?.shown ?? response, request);
   }
-  globalThis.fetch = withOwnSite(globalThis.fetch, () => {
+  poolBindings(platform.env);
+  globalThis.fetch = withOwnSite(pooled(globalThis.fetch), () => {
     const visit = visits.getStore();
     if (visit === undefined) return undefined;
     const throughMeridian = (request: Request): Promise<Response> => call(request, visit.env, visit.ctx, "plain");

@@ -12,6 +12,7 @@ import { withBody } from "./decoded.worker.ts";
 import { assertResponse, logOwnCodeError } from "./error.worker.ts";
 import { throughHook } from "./fetch-origin.worker.ts";
 import { type Handler, type Meridian, type Platform, type Visit, visits } from "./for-own-code.worker.ts";
+import { connectionsOfHook } from "./pooled-fetch.worker.ts";
 import type { FetchOrigin as PublicHook } from "./public-types.worker.ts";
 
 type FetchOrigin = PublicHook<Environment>;
@@ -91,7 +92,9 @@ function register(platform: Platform, handle: object | undefined, hook: FetchOri
     aroundOrigin:
       hook &&
       ((attempt) =>
-        throughHook((request, next, context) => hook(request, next, { ...context, ctx: newContext() }), attempt)),
+        connectionsOfHook.run(attempt.connections, () =>
+          throughHook((request, next, context) => hook(request, next, { ...context, ctx: newContext() }), attempt),
+        )),
   });
 }
 

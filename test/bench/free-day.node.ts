@@ -12,8 +12,10 @@ const REFRESHES = { live: 30, idle: 8 };
 /** The figures of one configuration, by the names of their rows. */
 async function measure(config: Parameters<typeof watchedSite>[0]): Promise<ReadonlyMap<string, number>> {
   const site = await watchedSite(config);
-  const heartbeat = await site.idle(HOUR);
-  const figures = new Map([["an idle day", 24 * heartbeat]]);
+  // Only in the first hour do shards keep their fetchers started.
+  const firstHour = await site.idle(HOUR);
+  const heartbeat = 6 * (await site.idle(HOUR / 6));
+  const figures = new Map([["an idle day", firstHour + 23 * heartbeat]]);
   for (const refreshMode of ["live", "idle"] as const) {
     for (const view of VIEW_NAMES) {
       const row = `an hour of ${VIEWS[view].title}, ${refreshMode === "live" ? "touched" : "untouched"}`;
@@ -33,5 +35,5 @@ const table = new Table({
 for (const [row, count] of production) table.push([row, count, trial.get(row)]);
 console.log(table.toString());
 console.log(
-  `The day is extrapolated from an hour, and the hours from ${REFRESHES.live} touched and ${REFRESHES.idle} untouched refreshes.`,
+  `The day is extrapolated from 70 minutes, and the hours from ${REFRESHES.live} touched and ${REFRESHES.idle} untouched refreshes.`,
 );

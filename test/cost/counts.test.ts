@@ -26,16 +26,21 @@ async function counted(run: Run): Promise<number> {
 }
 
 test.each([
-  ["often", 40],
-  ["rarely", 0.2],
+  ["often", 40, 3_600_000],
+  ["rarely", 0.2, 0],
 ])(
   "every request is counted once when clients send requests %s, and then only the heartbeat is billed, and only hubs wake by themselves",
-  async (_, rate) => {
+  async (_, rate, warmFor) => {
     const run = new Run({ start, isolates: 10 }, { regions: REGIONS, shards: 2, rate, hits: 0.5 });
     await run.clients(150);
     await run.pass(60_000);
     expect(run.failed).toBe(0);
     expect(run.platform.awake.filter((name) => !name.startsWith("hub:"))).toEqual([]);
+    run.forget();
+    // For an hour after a shard has needed a fetcher, it calls that fetcher at each heartbeat.
+    await run.pass(warmFor);
+    expect(run.usage.requests.shield).toBeLessThanOrEqual(run.usage.requests.touch);
+    expect(run.usage.activeMillis.shard).toBeLessThanOrEqual(25 * run.usage.requests.touch);
     run.forget();
     await run.pass(600_000);
     const { shard, hub, meter } = run.usage.activeMillis;

@@ -11,18 +11,18 @@ import { measure } from "./measure.node.ts";
 import { README_TRAFFIC } from "./readme-traffic.ts";
 
 const NOTED: Ratios = {
-  edgeHits: 355.8,
-  shard: 661.7,
-  confirmations: 22.9,
+  edgeHits: 355.6,
+  shard: 652,
+  confirmations: 23,
   lease: 0.6,
-  shield: 329,
-  hub: 242,
-  meter: 116.7,
-  alarm: 23.8,
-  subrequests: 1764.1,
-  activeSeconds: 95.1,
-  rowsWritten: 532.2,
-  rowsRead: 713.6,
+  shield: 362.3,
+  hub: 241.3,
+  meter: 113.8,
+  alarm: 24,
+  subrequests: 1783.6,
+  activeSeconds: 96.4,
+  rowsWritten: 526.6,
+  rowsRead: 711.3,
 };
 
 /** By how much the bill and each figure may differ: another order of the same work moves them by a few per cent. */

@@ -225,7 +225,6 @@ export class Run {
   async #visit(edge: Edge, path: string, headers?: BrowserHeaders): Promise<Response> {
     const response = await this.platform.serve(edge, path, { headers });
     if (response.status !== 200) this.failed += 1;
-    // An unread body would keep a slot that a shard has lent.
     await response.arrayBuffer();
     return response;
   }

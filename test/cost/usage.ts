@@ -1,8 +1,8 @@
 // What the platform bills, counted: requests by kind, the time for which objects are billed, and rows.
 
 /**
- * The kinds of requests to objects. A shield is a shard that another shard fetches from; a lease is one that an edge
- * renews while its copies are served; a touch is the heartbeat's request to a shard.
+ * The kinds of requests to objects. A shield is a shard or a fetcher that a shard fetches from; a lease is one that an
+ * edge renews while its copies are served; a touch is the heartbeat's request to a shard.
  */
 export const KINDS = ["shard", "lease", "shield", "hub", "meter", "alarm", "touch"] as const;
 export type Kind = (typeof KINDS)[number];

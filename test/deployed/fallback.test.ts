@@ -1,4 +1,4 @@
-// A site stays up while its shards lack connections, are lost or are overloaded, and its origin stays protected. The
+// A site stays up while its shards wait for slow requests, are lost or are overloaded, and its origin stays protected. The
 // deployed script runs on virtual time.
 
 import { describe, expect, test } from "vitest";
@@ -35,14 +35,14 @@ async function purge(site) {
 }
 
 describe("behind slow requests for other URLs", () => {
-  test.each(DATA_CENTRES)("a guest in %s gets a page at once, which is not stored, and then hits", async (from) => {
+  test.each(DATA_CENTRES)("a guest in %s gets a page at once, and then hits", async (from) => {
     const site = await siteWith();
     await occupy(site);
     expect(requestCountFor(site, "/jobs/")).toBe(24);
     const first = await site.until(site.visit("/article", { from }));
-    expect(first.cacheStatus).toBe("meridian-edge;fwd=bypass;fwd-status=200;detail=no-free-connection");
+    expect(first.cacheStatus).toContain("meridian-shard");
     expect(first.took).toBeLessThan(1_000);
-    expect((await site.until(site.visit("/article", { from }))).cacheStatus).not.toContain(";hit");
+    await site.until(site.visit("/article", { from }));
     expect((await site.until(site.visit("/article", { from }))).cacheStatus).toContain(";hit");
   });
 
@@ -95,7 +95,7 @@ describe("behind slow requests for other URLs", () => {
     expect(took).toBeLessThan(1_000);
   });
 
-  test("one visitor's video is stored although slow fills have taken the connections, and one visitor's page is not", async () => {
+  test("one visitor's video and page are stored although slow fills have taken the shard's own connections", async () => {
     let pages = () => ({});
     const site = await siteWith({ pageAt: (path) => (path === "/video" ? { streams: "video/mp4" } : pages(path)) });
     const reports = ["/reports/1", "/reports/2", "/reports/3"];
@@ -105,10 +105,10 @@ describe("behind slow requests for other URLs", () => {
     for (const path of reports) void site.visit(path);
     await site.pass(2_000);
     expect((await site.until(site.visit("/video"))).cacheStatus).toContain(";stored");
-    expect((await site.until(site.visit("/page"))).cacheStatus).toContain("no-free-connection");
+    expect((await site.until(site.visit("/page"))).cacheStatus).toContain(";stored");
   });
 
-  test("a route with residency waits for its shard's connections", async () => {
+  test("a burst on a route with residency passes its shard", async () => {
     const site = await siteWith({ route: { residency: ["enam"] } });
     const visits = await site.until(many(12, (index) => site.visit(`/slow/${index}`)));
     expect(statuses(visits)).toEqual([200]);

@@ -11,10 +11,10 @@ const start = await scriptOf();
 const TRIPS_MILLIS = 600;
 const many = (count, visit) => Promise.all(Array.from({ length: count }, (_, index) => visit(index)));
 
-async function editedSite(takes, route = {}, options = {}) {
+async function editedSite(takes, route = {}) {
   const saved = { cacheControl: "no-store", headers: { "x-cache-invalidate": "/news" } };
   const pageAt = (path) => (path === "/news" ? { takes } : saved);
-  const site = await SlowSite.start(start, { route: { invalidation: "site", ...route }, pageAt, ...options });
+  const site = await SlowSite.start(start, { route: { invalidation: "site", ...route }, pageAt });
   for (const _ of ["scout", "fill"])
     await site.until(many(3, (index) => site.visit("/news", { from: DATA_CENTRES[index] })));
   await site.pass(5_000);
@@ -31,8 +31,8 @@ describe.each([
   [1_300, { whenCutOff: "refuse" }],
 ])("with a save each second, a page of %i ms on a route with %j", (takes, route) => {
   /** The origin's requests for these visits. Each gets the page, and waits for two fetches at most. */
-  async function costOf(count, visitorAt, options) {
-    const { site, save, requests } = await editedSite(takes, route, options);
+  async function costOf(count, visitorAt) {
+    const { site, save, requests } = await editedSite(takes, route);
     const saves = many(40, (second) => save(1_000 * second));
     const visits = await site.until(many(count, (index) => site.visit("/news", visitorAt(index))));
     await site.until(saves);
@@ -52,11 +52,10 @@ describe.each([
     [
       "in different encodings",
       (index) => ({ from: "AMS", headers: index % 2 ? { "accept-encoding": "gzip" } : navigationHeaders(index) }),
-      takes > 1_300 ? { lastingIsolates: "crowds during purges" } : {},
     ],
-  ])("costs a crowd %s less than a request each", async (_, placeOf, options = {}) => {
+  ])("costs a crowd %s less than a request each", async (_, placeOf) => {
     const visitorAt = (index) => ({ ...placeOf(index), after: 3_000 + 170 * index });
-    expect(await costOf(100, visitorAt, options)).toBeLessThan(40);
+    expect(await costOf(100, visitorAt)).toBeLessThan(40);
   });
 });
 

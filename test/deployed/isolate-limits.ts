@@ -35,11 +35,6 @@ export const ISOLATE_LIMITS = {
     page: DEPLOYING,
     sentence: "A new isolate knows no hot keys and has measured no round trips.",
   },
-  "crowds during purges": {
-    page: "docs/reference/rare-cases.md",
-    sentence:
-      "A crowd that is spread over many isolates can then wait for more than two fetches, because these queue for a shard's four connections to its shield.",
-  },
 } as const satisfies Record<string, Citation>;
 
 export type IsolateLimit = keyof typeof ISOLATE_LIMITS;

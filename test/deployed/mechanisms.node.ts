@@ -8,6 +8,7 @@ import { objectsOf, withoutTouches } from "../bench/log/isolates.node.ts";
 import { type Day, type DayResult, meridian, playDay } from "../cost/bad-day.node.ts";
 import type { StartIsolate } from "../cost/isolate.node.ts";
 import { fetchHeaders, navigationHeaders, subresourceHeaders, withCookie } from "../fixtures/browser-headers.ts";
+import { busyAfterCrawl, mostInCrowd } from "./crowds.node.ts";
 import type { IsolateLimit } from "./isolate-limits.ts";
 import { overload, SLOWDOWN } from "./overloaded-origin.node.ts";
 import { type SiteOptions, SlowSite } from "./slow-site.node.ts";
@@ -42,8 +43,8 @@ export const MECHANISMS: readonly Mechanism[] = [
     },
   },
   {
-    name: "handover with lent slots",
-    mutant: "no-handover",
+    name: "fetchers",
+    mutant: "no-fetchers",
     situation: "20 new URLs a second take the origin two seconds each",
     counts: "the longest wait",
     atMost: 2_500,
@@ -189,12 +190,13 @@ export const MECHANISMS: readonly Mechanism[] = [
   {
     name: "demand ranks",
     mutant: "no-demand-ranks",
-    situation: "after a purge of everything, a popular page is requested just after 40 others",
+    situation:
+      "after a purge of everything, a popular page is requested just after 40 others, with four slots in each shard",
     counts: "the popular page's wait",
     atMost: 300,
     async play(script) {
       let takes = 0;
-      const site = await siteOf(script, () => ({ takes }));
+      const site = await SlowSite.start(script, { shards: 4, origin: { maxConcurrent: 4 }, pageAt: () => ({ takes }) });
       const paths = Array.from({ length: 40 }, (_, one) => `/${one}`);
       await store(site, [...paths, "/"]);
       await visits(site, 8, (one) => site.visit("/", { after: 3_000 * one }));
@@ -331,8 +333,8 @@ export const MECHANISMS: readonly Mechanism[] = [
     },
   },
   {
-    name: "the adaptive limiter",
-    mutant: "limiter-ignores-lent-slots",
+    name: "the adaptive limit after a slowdown",
+    mutant: "no-adaptive-limit",
     situation: "an origin loses four of its eight workers, under 50 new URLs a second",
     counts: "the number of its requests at a time after half a minute",
     atMost: 80,
@@ -391,26 +393,20 @@ export const MECHANISMS: readonly Mechanism[] = [
     },
   },
   {
-    name: "buyers before crawlers at a shard's connections",
-    mutant: "crawlers-take-the-connections",
-    situation: "a crawler asks for 20 new URLs a second on a route with residency, whose checkouts pass the shards",
-    counts: "the percentage of checkouts that fail",
-    atMost: 0,
-    async play(script) {
-      const day = { crawls: 15, checkouts: 0.5, seconds: 20, shards: 1, route: { residency: ["enam", "weur"] } };
-      return 100 - (await shortDay(script, day)).checkouts;
-    },
+    name: "crowds at the limiter",
+    mutant: "crowds-skip-the-limiter",
+    situation: "twenty guests a second open a private page of an origin that serves four",
+    counts: "the most requests at the origin",
+    atMost: 100,
+    play: mostInCrowd,
   },
   {
-    name: "fills that wait while the origin is busy",
-    mutant: "busy-fills-handed-over",
-    situation: "the 40 pages of an origin with two workers are purged, under 20 views a second",
-    counts: "the number of origin requests",
-    atMost: 50,
-    async play(script) {
-      const day: Day = { pages: 40, rare: 0, workers: 2, shards: 1, views: 20, seconds: 10, begins: "purged" };
-      return (await shortDay(script, day)).requests;
-    },
+    name: "timeouts in a standing queue",
+    mutant: "standing-queues-stay",
+    situation: "a crawler requests three times what an origin can serve, for twenty seconds",
+    counts: "the time for which the origin stays busy afterwards",
+    atMost: 18_000,
+    play: busyAfterCrawl,
   },
   {
     name: "pages that outlast a troubled refresh",

@@ -1,4 +1,4 @@
-// The rules for replicas that act on handovers, segments, validators, errors and idle shards. The deployed script runs
+// The rules for replicas that act on bursts, segments, validators, errors and idle shards. The deployed script runs
 // on virtual time, with six connections. Visitors are in Tokyo, beside a replica that lags. Each of `RULES` fails with
 // its mutant.
 
@@ -66,49 +66,18 @@ function largeFile(server, { headers: requestHeaders }) {
 
 const RULES = [
   {
-    rule: "a burst of misses stays at the nearest server, also after a purge of another URL",
-    mutant: "handovers-to-the-primary",
-    gives: ["replica"],
-    async play(script) {
-      const site = await siteOf(script, slowPage);
-      await purge(site, { kind: "url", url: "https://other.test/page" });
-      return burst(site);
-    },
-  },
-  {
-    rule: "after a purge by tag, a burst gets the primary's responses",
-    mutant: "replicas-always-lent",
-    gives: ["primary"],
-    async play(script) {
-      const site = await siteOf(script, slowPage);
-      await purge(site, NEWS);
-      return burst(site);
-    },
-  },
-  {
-    rule: "while the primary fails, a burst gets nothing that was purged",
-    mutant: "handovers-fail-over",
-    gives: [503],
-    async play(script) {
-      const site = await siteOf(script, (server) => ({
-        ...slowPage(server),
-        status: server === "primary" ? 503 : 200,
-      }));
-      await purge(site, NEWS);
-      return burst(site);
-    },
-  },
-  {
-    rule: "a download stays whole if the minute after a purge ends during it",
+    rule: "a download stays whole, and is cached, if the minute after a purge ends during it",
     mutant: "segments-from-one-server",
-    gives: FILE_BYTES,
+    gives: { bytes: FILE_BYTES, laterRequests: 0 },
     async play(script) {
       const site = await siteOf(script, largeFile);
       await purge(site, { kind: "everything" });
       for (const _ of ["scout", "fill"]) await visit(site, "/a.zip", { ...fetchHeaders(), range: "bytes=0-999" });
       await site.pass(43_000);
       const { text } = await visit(site, "/a.zip", fetchHeaders()).catch(() => ({ text: "" }));
-      return /^p*/.exec(text)[0].length;
+      site.requests.length = 0;
+      await visit(site, "/a.zip", { ...fetchHeaders(), range: `bytes=${15 * MiB}-${15 * MiB + 999}` });
+      return { bytes: /^p*/.exec(text)[0].length, laterRequests: site.requests.length };
     },
   },
   {
@@ -148,6 +117,25 @@ describe.each(RULES)("$rule", ({ mutant, gives, play }) => {
 
 test("each of these mutants has a situation", () => {
   expect(RULES.map(({ mutant }) => mutant).sort()).toEqual(REPLICA_MUTANTS.map(({ name }) => name).sort());
+});
+
+test("a burst of misses stays at the nearest server, also after a purge of another URL", async () => {
+  const site = await siteOf(scriptWith(), slowPage);
+  await purge(site, { kind: "url", url: "https://other.test/page" });
+  expect(await burst(site)).toEqual(["replica"]);
+});
+
+test("after a purge by tag, a burst gets the primary's responses", async () => {
+  const site = await siteOf(scriptWith(), slowPage);
+  await purge(site, NEWS);
+  expect(await burst(site)).toEqual(["primary"]);
+});
+
+test("while the primary fails, a burst gets nothing that was purged", async () => {
+  const pageOf = (server) => ({ ...slowPage(server), status: server === "primary" ? 503 : 200 });
+  const site = await siteOf(scriptWith(), pageOf);
+  await purge(site, NEWS);
+  expect(await burst(site)).toEqual([503]);
 });
 
 test("a burst that leaves its replica keeps the primary's maxConcurrent", async () => {
@@ -223,7 +211,7 @@ test.each([
   expect((await visit(site, "/other")).text).toBe(ofOtherPage);
 });
 
-test("bursts with handovers get no old page after a purge, while the replica lags and the primary fails", async () => {
+test("bursts get no old page after a purge, while the replica lags and the primary fails", async () => {
   const editedAt = [];
   let isDown = false;
   const site = await SlowSite.start(scriptWith(), {
@@ -236,7 +224,7 @@ test("bursts with handovers get no old page after a purge, while the replica lag
       return { ...slowPage(`${server} ${version}`), status: isDown && server === "origin" ? 503 : 200 };
     },
   });
-  const handedTo = new Set();
+  const servers = new Set();
   for (const scope of [NEWS, { kind: "everything" }]) {
     editedAt.push(site.time.now);
     await purge(site, scope);
@@ -253,9 +241,9 @@ test("bursts with handovers get no old page after a purge, while the replica lag
       for (const { status, text, cacheStatus } of await site.until(Promise.all(Array.from({ length: 36 }, image)))) {
         const [server, version] = text.split(" ");
         expect([status, Number(version)], cacheStatus).toEqual([200, editedAt.length]);
-        if (cacheStatus.includes("no-free-connection")) handedTo.add(server);
+        servers.add(server);
       }
     }
   }
-  expect([...handedTo].sort()).toEqual(["backup", "origin", "replica"]);
+  expect([...servers].sort()).toEqual(["backup", "origin", "replica"]);
 });

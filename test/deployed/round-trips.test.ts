@@ -147,7 +147,7 @@ test.each([14, 40])(
   },
 );
 
-test("a region does not fetch private files that it has handed over", async () => {
+test("a far visitor's private files reach the origin once each", async () => {
   const view = await galleryWith(14, "private");
   await view("SYD");
   expect((await view("SYD")).origin).toBe(14);

@@ -98,7 +98,7 @@ test("only the first two seconds' visitors wait for a shield that is lost withou
   const visits = await site.until(
     many(4, (link) => site.visit(`/verify/${link + 1}`, { from: "AMS", after: 1_500 * link })),
   );
-  expect(visits.map(({ took }) => Math.floor(took / 1_000))).toEqual([5, 5, 0, 0]);
+  expect(visits.map(({ took }) => Math.floor(took / 1_000))).toEqual([5, 3, 0, 0]);
 });
 
 test("a region that is lost without a sign delays a cached page by two seconds, and any other by five", async () => {

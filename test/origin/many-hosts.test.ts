@@ -2,7 +2,6 @@
 
 import { describe, expect, onTestFinished, test } from "vitest";
 import { originSchema } from "../../config/schema/origin-schema.ts";
-import { Connections } from "../../origin/admission/connections.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 import { OriginClient } from "../../origin/origin.ts";
 import { get, setUp, start } from "./one-origin.ts";
@@ -25,7 +24,7 @@ function platform(statusOf) {
     };
   };
   const origin = originSchema.parse({ url: "http://shop.example", retryBudget: 0 });
-  const client = new OriginClient("shop", origin, { ...world.ports, send }, new Connections(world.ports));
+  const client = new OriginClient("shop", origin, { ...world.ports, send });
   /** Requests a page of each host, and returns how many requests have reached the origin. */
   async function visit(hosts, more = {}) {
     const before = site.sent;
@@ -169,58 +168,13 @@ describe("a slow host", () => {
     expect(await send(site, [])).toEqual(["slow", "slow", "visited"]);
   });
 
-  test.each(["normal", "high"])("of %s priority leaves a connection to the fills of other hosts", async (priority) => {
+  test("delays no other host's fill, however long its own queue is", async () => {
     const site = platform((host) => (host === "slow" ? undefined : 200));
     await site.visit(["a"]);
-    await send(site, times(10, "slow"), { urgency: () => ({ priority }) });
-    await send(site, ["b"]);
-    expect(site.sent).toBe(2);
-  });
-
-  test("gets a free connection after another host, however popular its pages are", async () => {
-    const site = platform(() => undefined);
-    await send(site, times(20, "slow"), { rank: 500, urgency: () => ({ priority: "high" }) });
-    await send(site, ["b", "b"], { rank: 1 });
-    await site.world.advance(5_000);
-    for (const index of [0, 1, 2]) {
-      site.world.at(index).respond(originResponse(200, null).reply);
-      await site.world.settle();
-    }
-    expect(await send(site, [])).toEqual([...times(4, "slow"), "b", "b"]);
-  });
-
-  test("keeps no other host's fill from an edge by its queue at the limiter", async () => {
-    const site = platform(() => undefined);
-    await send(site, times(100, "slow"), { path: "/", urgency: () => ({ priority: "high" }) });
+    await send(site, times(100, "slow"), { path: "/", wants: "page", rank: 500 });
     expect(site.client.state.waiting).toBeGreaterThan(0);
-    const fill = {
-      ...get(),
-      wants: "page",
-      clientHost: "a",
-      urgency: () => ({ priority: "normal", queueTimeout: 200 }),
-    };
-    const started = await start(site.world, site.client, fill);
-    await site.world.advance(200);
-    expect(started.outcome).toMatchObject({ error: "no-free-connection" });
-  });
-
-  test("makes no other host's fill wait longer for a connection", async () => {
-    const site = platform((host) => (host === "a" ? 200 : undefined));
-    const { world, client } = site;
-    const fill = { wants: "page", urgency: () => ({ priority: "normal", queueTimeout: 200 }) };
-    for (const [count, took] of [
-      [1, 50],
-      [3, 1_900],
-    ]) {
-      await send(site, times(count, "slow"), fill);
-      await world.advance(took);
-      for (const received of world.received.splice(0).reverse()) received.respond(originResponse(200, null).reply);
-      await world.settle();
-    }
-    await send(site, times(4, "slow"), { urgency: () => ({ priority: "high" }) });
-    const started = await start(world, client, { ...get(), ...fill, clientHost: "a" });
-    await world.advance(200);
-    expect(started.outcome).toMatchObject({ error: "no-free-connection" });
+    const started = await start(site.world, site.client, { ...get(), wants: "page", clientHost: "b" });
+    expect(started.outcome).toMatchObject({ status: 200 });
   });
 });
 

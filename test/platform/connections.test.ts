@@ -19,11 +19,11 @@ test.each([
   await platform.store("/stored");
   const respond = (response: ServerResponse) => response.writeHead(200, CACHEABLE).end("late");
   const waiting: ServerResponse[] = [];
-  const paths = Array.from({ length: 12 }, (_, index) => `/slow/${callsAreConnections}/${index}`);
+  const paths = Array.from({ length: 24 }, (_, index) => `/slow/${callsAreConnections}/${index}`);
   for (const path of paths) site.serve(path, (_, response) => waiting.push(response));
   const slow = Promise.all(paths.map((path) => platform.fetch(path)));
-  // Edges send the requests for which the shard has no connection.
-  await expect.poll(() => waiting.length).toBe(12);
+  // Fetchers send the requests for which the shard has no connection.
+  await expect.poll(() => waiting.length).toBe(paths.length);
 
   await platform.calls();
   // A shard requests one lease at a time, so the third request shows that two were granted.
@@ -37,31 +37,6 @@ test.each([
   expect((await slow).map(({ text }) => text)).toEqual(paths.map(() => "late"));
 });
 
-describe("with two connections in use", () => {
-  const fresh = useSite({ regions: { weur: { shards: 1 } } });
-
-  test("an edge keeps a lent slot until the origin's body has ended", async () => {
-    const { platform } = fresh;
-    const [waiting, streaming] = [[], []];
-    fresh.serve("/taken", (_, response) => waiting.push(response));
-    fresh.serve("/streamed", (_, response) => {
-      response.writeHead(200, CACHEABLE).write("early");
-      streaming.push(response);
-    });
-    const taken = Promise.all([1, 2].map((page) => platform.fetch(`/taken?${page}`)));
-    await expect.poll(() => waiting.length).toBe(2);
-    await platform.calls();
-    const streamed = platform.fetch("/streamed");
-    // The first report has the header. Further ones renew the slot.
-    let reports = 0;
-    const count = async () => (reports += (await platform.calls()).all.filter(({ path }) => path === "/slot").length);
-    await expect.poll(count, { timeout: 20_000 }).toBeGreaterThanOrEqual(3);
-    for (const response of [...waiting, ...streaming]) response.end("late");
-    expect((await streamed).headers["cache-status"]).toContain("no-free-connection");
-    await taken;
-  });
-});
-
 describe("with MERIDIAN_CONNECTIONS", () => {
   const options = { rules: { connections: false }, bindings: { MERIDIAN_CONNECTIONS: "unlimited" } };
   const lifted = useSite({ regions: { weur: { shards: 1 } } }, options);
@@ -73,5 +48,6 @@ describe("with MERIDIAN_CONNECTIONS", () => {
     await expect.poll(() => waiting.length).toBe(12);
     for (const response of waiting) response.writeHead(200, { "cache-control": "no-store" }).end();
     for (const { headers } of await slow) expect(headers["cache-status"]).toMatch(/^meridian-shard/);
+    expect(await lifted.platform.objects("fetcher")).toEqual([]);
   });
 });

@@ -83,8 +83,9 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
       "clocks of edges": /^warning: could not be determined, because no two isolates/,
       "cache API": /^ok: keeps what an edge caches .* sees an overwrite at once/,
       "call depth": /^ok: a chain ends after 16 invocations, and depth adds up between objects: 7 round trips/,
-      "connections to objects": /^warning: calls to objects count, and a whole object has 6/,
-      "connections to origins": /^warning: a whole object has 6/,
+      "connections to objects": /^ok: calls to objects count, and a whole object has 6/,
+      "connections to origins": /^ok: a whole object has 6, so shards need fetchers/,
+      "connections to fetchers": /^ok: a call takes \d+ ms, and the first one \d+ ms$/,
       "Accept-Encoding": /^ok: is rewritten to "br, gzip", and cf.clientAcceptEncoding has the client's value/,
       "host of site": /^ok: takes effect/,
       "cache before site": /^ok: Cloudflare's cache takes no part .* \/style.css/,
@@ -173,7 +174,10 @@ describe("the probes", () => {
     const { all, refused } = await platform.calls();
     const ofProbes = all.filter(({ from }) => from.startsWith("probe:"));
     expect(refused.length).toBeGreaterThan(0);
-    expect([...ofProbes, ...refused].filter(({ to }) => !to.startsWith("probe:"))).toEqual([]);
+    // The fetcher has the run's id where a shard's fetchers have the shard's number.
+    const ofRun = expect.stringMatching(/^fetcher:weur:[\da-f-]{36}:1$/);
+    const called = [...ofProbes, ...refused].map(({ to }) => to);
+    expect(called.filter((to) => !to.startsWith("probe:"))).toEqual([ofRun, ofRun]);
     const fetched = platform.fetched.filter(({ from }) => from.startsWith("probe:"));
     expect(fetched).toHaveLength(5 + 3 + 16);
     const elsewhere = fetched.filter(({ cf }) => cf?.resolveOverride === undefined);

@@ -148,8 +148,9 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   ],
   "edge/own-code/": [
     ...scenarios("own-code own-habits earlier-workers uploads"),
-    ...platform("own-code own-habits"),
+    ...platform("fetchers own-code own-habits"),
     "package/examples",
+    "deployed/own-connections",
     "deployed/shop-hook",
     "sites/tomcat",
   ],
@@ -194,6 +195,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "sites/prerender",
     "platform/coders",
     "deployed/conditions",
+    "deployed/crowds",
     "deployed/popular-pages",
     "deployed/slow-requests",
     "deployed/strangers",
@@ -211,6 +213,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "edge/upstream/": [
     ...scenarios("direct failover origin-failures uploads"),
     ...platform("purges plain-http slow-objects new-isolates"),
+    "deployed/fetchers",
     "deployed/hanging-origins",
     "deployed/origin-figures",
     "sites/postgres",
@@ -220,8 +223,10 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
 
   "origin/": [
     ...scenarios("failover healthy-origin host-names origin-failures own-code uploads"),
-    ...platform("connections loop plain-http"),
+    ...platform("connections fetchers loop plain-http"),
+    "deployed/crowds",
     "deployed/fallback",
+    "deployed/fetchers",
     "deployed/origin-figures",
     "deployed/overloaded-origin",
   ],

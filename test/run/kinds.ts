@@ -11,7 +11,7 @@ const PATTERNS = {
   /** Scenarios with the deployed timeouts or with real durations. Other processes on the same cores can fail them. */
   timed: [
     "test/scenario/{alerts,complete,conformance,dashboard-hang,dashboard-live,dashboard-state,deploys,durability,local/chaos,long-lease,region-shards,watch-it-work}.test.ts",
-    "test/platform/{doctor,evicted-hubs,late-timers}.test.ts",
+    "test/platform/{doctor,evicted-hubs,fetchers,late-timers}.test.ts",
   ],
   /** With the tests that run wrangler's own build, and the relay as a process. */
   scenario: ["test/scenario/**/*.test.ts", "test/tidy/deploy.test.ts", "test/control-plane/relay/relay.test.ts"],

@@ -20,7 +20,10 @@ const REGRESSION_SEEDS = [221, 250];
 
 test.for([
   ["visitors", [...seedsFrom(1, 80), ...REGRESSION_SEEDS].map(siteOf).concat(seedsFrom(81, 20).map(vouchedSiteOf))],
-  ["old browsers, test groups and members", seedsFrom(1, 2 * SELECTION_CYCLE).map(selectingSiteOf)],
+  [
+    "old browsers, test groups, members and never-fresh files' visitors",
+    seedsFrom(1, 2 * SELECTION_CYCLE).map(selectingSiteOf),
+  ],
   ["robots", seedsFrom(1, ROBOT_CYCLE).map(robotSiteOf)],
   [
     "API clients and downloads",

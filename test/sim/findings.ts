@@ -54,6 +54,7 @@ type OfService =
   | "answered-late"
   | "not-mended"
   | "write-at-replica"
+  | "write-at-fetcher"
   | "not-from-nearest"
   | "gave-up-for-nothing"
   | "waits-for-purged"
@@ -74,6 +75,7 @@ type OfFallbacks =
 type OfCost =
   | "two-fetches-at-once"
   | "too-many-fetches"
+  | "too-many-connections"
   | "sent-twice"
   | "two-origins"
   | "distrust-for-ever"

@@ -34,7 +34,7 @@ describe("tags and mutants belong together", () => {
 
   test.each(allTags().filter(({ code }) => code !== undefined))("the tag $name names what its file names", (tag) => {
     const code = sourceOf(tag.file).replace(/\/\/.*/g, "");
-    const words = tag.code?.replace(/"[^"]*"|\$\d?/g, "").match(/[A-Za-z]\w+/g) ?? [];
+    const words = tag.code?.replace(/"[^"]*"|\$\d?|\b(true|false)\b/g, "").match(/[A-Za-z]\w+/g) ?? [];
     for (const word of words) expect(code).toMatch(new RegExp(`\\b${word}\\b`));
   });
 

@@ -139,6 +139,8 @@ export interface OriginPlan {
   readonly size?: number;
   /** The objects from this index on take so many milliseconds, for shards and edges alike. */
   readonly slowPages?: { readonly from: number; readonly takes: number };
+  /** Private objects are HTML, and every header takes so many milliseconds in this span of time. */
+  readonly rush?: { readonly from: number; readonly to: number; readonly takes: number };
   /** The one fetch that gets a 503, counted from 0. */
   readonly failedFetch?: number;
   /** The route's setting; its default if absent. */
@@ -190,7 +192,9 @@ export class Origin {
 
   /** The time until the header of a slow page; undefined for other objects. */
   timeFor(object: number): number | undefined {
-    const { slowPages } = this.#plan;
+    const { slowPages, rush } = this.#plan;
+    const { now } = this.#scheduler;
+    if (rush !== undefined && rush.from <= now && now < rush.to) return rush.takes;
     return slowPages !== undefined && object >= slowPages.from ? slowPages.takes : undefined;
   }
 
@@ -322,7 +326,8 @@ export class Origin {
     // Text is negotiated, so its response may come from a variant in another encoding.
     if (object % 2 === 0)
       headers.set("content-type", kind === "immutable-page" || isShop(kind) ? "text/html" : "text/plain");
-    if (kind === "page" || kind === "article") headers.set("content-type", "text/html");
+    if (kind === "page" || kind === "article" || (kind === "private" && this.#plan.rush))
+      headers.set("content-type", "text/html");
     if (kind === "by-cookie" || kind === "declared-shop") headers.set("vary", "Cookie");
     if (this.setsGuestCookie(object, request)) headers.set("set-cookie", `guest=fetch-${fetch.id}`);
     if (kind === "dated") headers.set("last-modified", new Date(EPOCH - 86_400_000).toUTCString());

@@ -228,12 +228,14 @@ export interface Plan extends OriginPlan {
   readonly bypassed?: readonly number[];
   /** `at`: when a step applies the version that closes them. Without it, the deployed configuration does. */
   readonly closed?: ClosedPaths & { readonly at?: number };
-  /** Shards have six connections, and the production client of the origin with these settings. */
+  /** Shards have a pool of connections, and the production client of the origin with these settings. */
   readonly limiter?: {
     readonly maxConcurrent?: number;
     readonly maxQueued?: number;
     readonly breakerFailures?: number;
   };
+  /** For plans with a `limiter`. */
+  readonly fetchers?: FetchersPlan;
   /** The most milliseconds that a client waits for a header, beyond the time of a slow page. */
   readonly maxDelay?: number;
   /** How long new owners of keys fetch from the earlier ones, in milliseconds; as in production if absent. */
@@ -282,6 +284,17 @@ export interface Plan extends OriginPlan {
   /** Every response for this object up to this instant has it, although the origin drops it. */
   readonly keepsFile?: { readonly object: number; readonly until: number };
   readonly steps: readonly Step[];
+}
+
+/** The faults of each shard's fetchers. */
+export interface FetchersPlan {
+  /** The fetchers, counted from 1, that run a release without them. */
+  readonly older?: readonly number[];
+  /** The shares of starts and reads that a fetcher refuses, or ignores, before it has sent anything. */
+  readonly refuses?: number;
+  readonly silent?: number;
+  /** The share of reads after which their fetcher is reset. The origin may then get its reads again. */
+  readonly resets?: number;
 }
 
 /** The data centre of each region's clients. */

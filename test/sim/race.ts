@@ -314,7 +314,6 @@ class Tier {
     const shieldClient = new ShieldClient({
       config: CONFIG,
       region,
-      shard: 0,
       now,
       deltaSince: (vector) => this.purgeState.purges.deltaSince(vector),
       isAlive: async () => true,

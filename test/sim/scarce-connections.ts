@@ -1,14 +1,17 @@
-// The families in which shards have the production client of the origin and six connections (origin-client.ts). Slow
-// requests for other URLs take those connections, so shards hand requests over to their edges.
+// The families in which shards have the production client of the origin (origin-client.ts) and a pool of
+// connections (connections.ts). Slow requests for other URLs take a shard's own connections, so it needs fetchers.
 // In the calm families each region has one shard, so all requests meet there.
 
+import { SILENCE_MILLIS } from "../../origin/admission/adaptive-limit.ts";
 import { Chance } from "./chance.ts";
 import type { ObjectKind } from "./origin.ts";
-import type { Plan, Step } from "./plan.ts";
+import type { FetchersPlan, Plan, Step } from "./plan.ts";
 import { BEGINS, FAR, inOrder, NEAR, regionOf, requestAt, several } from "./steps.ts";
 
 /** A separate random stream. */
 const SLOW = 11_000_003;
+/** Enough for a scout, a fill and the starts of their fetchers. */
+const MAX_DELAY = 3_000;
 
 const calm = (chance: Chance): Partial<Plan> => ({
   isCalm: true,
@@ -51,20 +54,51 @@ function coldCrowd(chance: Chance): Partial<Plan> {
     limiter: {},
     answersAll: true,
     maxFetches: { firstObject: 2 },
-    maxDelay: 3_000,
+    maxDelay: MAX_DELAY,
     lasts: BEGINS + takes + 5_000,
     steps: inOrder([...slow.steps, ...crowd]),
   };
 }
 
-/** Each slow page has two visitors. Their fills may then take the last connection too, unless all are private. */
+/** Each slow page has two visitors. The second waits for the first one's scout, and then for its own request. */
 function slowCrowds(chance: Chance): Partial<Plan> {
-  const { steps = [], maxFetches, maxDelay: _, ...plan } = coldCrowd(chance);
+  const { steps = [], ...plan } = coldCrowd(chance);
   const others = steps
     .filter((step) => step.kind === "request" && step.object > 0)
     .map((step) => ({ ...step, at: step.at + chance.between(0, 300) }));
-  const arePrivate = plan.objects?.slice(1).every((kind) => kind === "private");
-  return { ...plan, ...(arePrivate && { maxFetches }), steps: inOrder([...steps, ...others]) };
+  // An origin that has been silent gets fewer requests for a while (docs/reference/origins.md#overload).
+  const takes = plan.slowPages?.takes ?? 0;
+  const maxDelay = takes < SILENCE_MILLIS ? takes + MAX_DELAY : undefined;
+  return { ...plan, maxDelay, steps: inOrder([...steps, ...others]) };
+}
+
+function faultyFetchers(chance: Chance): FetchersPlan {
+  const share = (): number => chance.pick([0, 0.1, 0.5]);
+  const older = Array.from({ length: 8 }, (_, index) => index + 1).filter(() => chance.is(0.3));
+  return { older, refuses: share(), silent: share(), resets: share() };
+}
+
+/** Fetchers fail during a burst of new pages and forms. Everybody gets a response, and only a reset repeats a read. */
+function failingFetchers(chance: Chance): Partial<Plan> {
+  const lasts = chance.pick([100, 15_000]);
+  const at = (): number => BEGINS + chance.between(0, lasts);
+  const slow = withSlowPages(["tagged"], { count: 30, takes: chance.pick([300, 1_500]), at }, chance);
+  const forms = Array.from(
+    { length: 3 },
+    (): Step => ({ at: at(), kind: "change", region: chance.pick([NEAR, FAR]), object: 0, shard: 0, isForm: true }),
+  );
+  const fetchers = faultyFetchers(chance);
+  return {
+    ...calm(chance),
+    ...slow,
+    isCalm: fetchers.resets === 0,
+    limiter: {},
+    fetchers,
+    formsIn: chance.pick([NEAR, FAR]),
+    answersAll: true,
+    lasts: 60_000,
+    steps: inOrder([...slow.steps, ...forms]),
+  };
 }
 
 /** A stored page has expired, and the origin responds with errors. Its visitors still get the stale page, and soon. */
@@ -86,14 +120,14 @@ function stalePage(chance: Chance): Partial<Plan> {
     ...slow,
     limiter: {},
     encodes: false,
-    maxDelay: 3_000,
+    maxDelay: MAX_DELAY,
     steps: inOrder([...slow.steps, errors, ...visits]),
   };
 }
 
 /** The family `scarce-connections`. */
 export const scarceConnections = (chance: Chance): Partial<Plan> =>
-  chance.pick([coldCrowd, coldCrowd, coldCrowd, slowCrowds, stalePage])(chance);
+  chance.pick([coldCrowd, slowCrowds, stalePage, failingFetchers, failingFetchers])(chance);
 
 /** The family `full-limiters`: more slow requests than `maxConcurrent` and its queue hold, or an origin whose breaker opens. */
 export function fullLimiters(chance: Chance): Partial<Plan> {
@@ -112,11 +146,26 @@ export function fullLimiters(chance: Chance): Partial<Plan> {
   };
 }
 
+/**
+ * The family `late-guests`: the origin slows down under the guests of one private page, and recovers. Their edges report
+ * that, so they wait at the limiter meanwhile (edge/sharing/late-origins.ts). Each reaches the origin once.
+ */
+export function lateGuests(chance: Chance): Partial<Plan> {
+  const rush = { from: BEGINS + 3_000, to: BEGINS + 13_000, takes: chance.pick([3_000, 5_000]) };
+  const region = chance.pick([NEAR, FAR]);
+  const guests = Array.from({ length: 80 }, (_, index) =>
+    requestAt(BEGINS + 300 * index + chance.between(0, 100), region),
+  );
+  const plan = { objects: ["private"], rush, limiter: {}, answersAll: true, lasts: 45_000 } as const;
+  return { ...calm(chance), ...plan, steps: guests };
+}
+
 /** The family `scarce-mixed`: a mixed plan, with all its purges and faults, behind slow requests. */
 export function withScarceConnections(plan: Plan): Plan {
   const chance = new Chance(plan.seed + SLOW);
   const pages = { count: 8, takes: chance.pick([6_000, 16_000]), at: () => chance.between(1_000, 4_000) };
   const slow = withSlowPages(plan.objects, pages, chance);
   const limiter = chance.is(0.3) ? { maxConcurrent: 8, maxQueued: 100 } : {};
-  return { ...plan, ...slow, limiter, steps: inOrder([...plan.steps, ...slow.steps]) };
+  const fetchers = chance.is(0.5) ? faultyFetchers(chance) : {};
+  return { ...plan, ...slow, limiter, fetchers, steps: inOrder([...plan.steps, ...slow.steps]) };
 }

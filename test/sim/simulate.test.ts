@@ -4,6 +4,8 @@
 import { expect, test } from "vitest";
 import { simulatorWith } from "./bundle.node.ts";
 import { search } from "./fleet.node.ts";
+import type { Step } from "./plan.ts";
+import { BEGINS, FAR, NEAR, requestAt } from "./steps.ts";
 
 const SEEDS = 200;
 
@@ -44,8 +46,16 @@ test.each([
 
 test("an edge asks the origin if every response of the shields expires on its way to a cut-off shard", async () => {
   const { planOf, simulate } = await simulatorWith(undefined);
-  const { findings, story } = await simulate(planOf(131_839_046), true);
-  expect(story.join("\n")).toMatch(/for (\w+): 503 \S+purged-while-filling.*edge:apac: fetch \d+ leaves for \1\b/s);
+  const plan = planOf(1, "cut-off");
+  // Neither region has a lease. Each fill leaves the shield in time, and is older than a lease when it arrives.
+  const steps: Step[] = [
+    ...[NEAR, FAR].map((region): Step => ({ at: 0, kind: "deafen", region, for: plan.lasts })),
+    { ...requestAt(BEGINS, FAR), visitor: "program" },
+  ];
+  const links = { ...plan.links, edge: 1, held: 0, slowCalls: { from: 0, there: 0, back: 700 } };
+  const slowObject = { object: 0, takes: 1_500 };
+  const { findings, story } = await simulate({ ...plan, shields: [NEAR], links, slowObject, steps }, true);
+  expect(story.join("\n")).toMatch(/for (\w+): 503 \S+purged-while-filling.*edge:weur: fetch \d+ leaves for \1\b/s);
   expect(findings).toEqual([]);
 });
 
@@ -56,4 +66,16 @@ test.each([
   const { planOf, simulate } = await simulatorWith(mutant);
   const { findings } = await simulate(planOf(seed, "cut-off"), false);
   expect(findings.map(({ check }) => check)).toContain("gave-up-for-nothing");
+});
+
+test("guests pass the limiter while their edges find the origin late, and skip it again after it has recovered", async () => {
+  const { planOf, simulate } = await simulatorWith(undefined);
+  const plan = planOf(1, "late-guests");
+  const { findings, story } = await simulate(plan, true);
+  const senders = story
+    .filter((line) => Number.parseInt(line, 10) < plan.lasts)
+    .flatMap((line) => /(edge|shard):.* fetch \d+ leaves/.exec(line)?.[1] ?? []);
+  // The first requests are scouts.
+  expect(senders.filter((sender, index) => sender !== senders[index - 1])).toEqual(["shard", "edge", "shard", "edge"]);
+  expect(findings).toEqual([]);
 });

@@ -9,7 +9,6 @@ import { PREFETCH_MILLIS } from "../../control-plane/api/prefetch/prefetch.ts";
 import { REFILL_VARIANTS } from "../../control-plane/api/refill/choice.ts";
 import { API_SETTINGS_BODY_BYTES } from "../../control-plane/api/rollout/rollout.worker.ts";
 import { CLIENT_LIMITS } from "../../control-plane/client/limits.ts";
-import { PLANNED_CONNECTIONS } from "../../control-plane/cost/needed-shards.ts";
 import { HUB_LIMITS } from "../../control-plane/hub/limits.ts";
 import { DOOR_REQUEST_HEAD_BYTES } from "../../control-plane/local/door/door.node.ts";
 import { LOCAL_LIMITS } from "../../control-plane/local/limits.ts";
@@ -30,7 +29,6 @@ import { VERSION_LATE_MILLIS } from "../../edge/shard/shard-versions.ts";
 import { STORE_CALLS } from "../../edge/store/cache-api-store.worker.ts";
 import { STORE_RECORD_BYTES } from "../../edge/store/data-centre-store.ts";
 import { ENTRY_HEAD_BYTES, MAX_VARIANTS } from "../../edge/store/entries.ts";
-import { CONNECTION_QUEUE } from "../../origin/admission/connections.ts";
 import { ORIGIN_HEADER_BYTES } from "../../origin/failure.ts";
 import { ORIGIN_LIMITS } from "../../origin/limits.ts";
 
@@ -105,12 +103,6 @@ const RELATIONS: readonly (readonly [why: string, needed: number, limit: number]
     SEGMENTS_AHEAD + 2,
     ORIGIN_LIMITS.platformConnections,
   ],
-  [
-    "advised shards leave one of an origin's connections free",
-    PLANNED_CONNECTIONS + 1,
-    ORIGIN_LIMITS.platformConnections - 2,
-  ],
-  ["every flight may wait for a connection", SHARD_LIMITS.flights, CONNECTION_QUEUE],
   [
     "the edge refuses a large request before the local door does",
     REQUEST_HEADER_BYTES + LIMITS.urlCharacters,

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { EXAMPLES } from "../../../control-plane/api/examples.ts";
 import { statsSchema } from "../../../control-plane/api/schemas.ts";
 import { busyRegions } from "../../../control-plane/cost/busy-regions.ts";
-import { shardsFor, shardsForMonth, shieldShardsForMonth } from "../../../control-plane/cost/needed-shards.ts";
+import { shardsFor, shardsForMonth } from "../../../control-plane/cost/needed-shards.ts";
 
 test.each([
   [0, 1],
@@ -16,14 +16,12 @@ test.each([
 });
 
 test.each([
-  ["a small site", 10e6, 5, 0.8, 4, 4],
-  ["100 million requests in three regions", 100e6, 3, 0.4, 4, 7],
-  ["the same in one region", 100e6, 1, 0.4, 7, 7],
-  ["a billion hits, which the regions share", 1e9, 6, 1, 4, 4],
-  ["a billion misses, which all reach the shield", 1e9, 6, 0, 20, 115],
-])("the shards for %s", (_, requests, regions, hits, shards, atShield) => {
+  ["a small site", 10e6, 5, 0.8, 4],
+  ["100 million requests in one region, however many miss", 100e6, 1, 0.4, 4],
+  ["a billion hits, which the regions share", 1e9, 6, 1, 4],
+  ["a billion misses, which all reach the shield", 1e9, 6, 0, 12],
+])("the shards for %s", (_, requests, regions, hits, shards) => {
   expect(shardsForMonth({ requests, regions, hits })).toBe(shards);
-  expect(shieldShardsForMonth({ requests, regions, hits })).toBe(atShield);
 });
 
 const EDGE_HITS = { hitsFrom: { edge: 900, confirmed: 0, region: 0 } };
@@ -38,16 +36,7 @@ test.each([
   ["a crowd that edges serve", { requests: 30_000 }, EDGE_HITS, undefined],
   ["a crowd that bypasses the cache", { requests: 30_000, originRequests: 27_300 }, MOSTLY_BYPASSED, undefined],
   ["the misses of other regions, as their shield", { originRequests: 36_000 }, NO_CLIENTS, 6],
-  ["ten misses a second that take 1.5 s", { requests: 6_000 }, SLOW, 5],
-  ["eight such misses", { requests: 4_800 }, SLOW, undefined],
-  ["misses so slow that the origin may be overloaded", { requests: 6_000 }, { originMedianMillis: 2_501 }, undefined],
-  ["ten misses a second that take 0.1 s", { requests: 6_000 }, { originMedianMillis: 100 }, undefined],
-  [
-    "slow requests that bypass the cache",
-    { requests: 6_000, originRequests: 5_460 },
-    { ...MOSTLY_BYPASSED, ...SLOW },
-    undefined,
-  ],
+  ["ten misses a second that take 1.5 s, which fetchers send", { requests: 6_000 }, SLOW, undefined],
 ])("whether four shards are enough for %s", (_, lastMinute, totals, needed) => {
   const at = "2026-01-01T00:02:00Z";
   const series = [

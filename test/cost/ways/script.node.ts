@@ -41,7 +41,7 @@ export const scriptWith =
   ({ fetch, fetchOrigin }: OwnCode): StartIsolate =>
   (around) => {
     const script = fullScript(around);
-    const platform = { waitUntil: ignore };
+    const platform = { env: {}, waitUntil: ignore };
     const meridian: Handler = { fetch: (request, env) => script.serve(request, env, ignore, ignore) };
     const imported = script.forOwnCode(meridian, platform);
     const own = {

@@ -38,10 +38,10 @@ class Isolate {
   shard(rows = new Map<string, unknown>()) {
     const { time, memory } = this;
     const transformer = new Transformer({
+      connect: (call) => call(),
       service: (...call) => this.service(...call),
       digest: (bytes) => hash("sha256", bytes.subarray(0, 9), "base64url"),
       disk: diskOf(rows),
-      connections: undefined,
       memory,
       hold: (bytes) => {
         memory.hold(bytes);
@@ -53,7 +53,7 @@ class Isolate {
     return async (load: () => Body, { perDay = 2, rendition = "640.webp.75" } = {}) => {
       const result = await transformer.run((transform) => {
         this.loads += 1;
-        return transform({ body: load(), leaveUnread: () => undefined, type: "image/png", rendition, perDay, rank: 0 });
+        return transform({ body: load(), leaveUnread: () => undefined, type: "image/png", rendition, perDay });
       });
       return typeof result === "string" ? result : result.outcome;
     };

@@ -122,6 +122,38 @@ test("a node that responds to others is not probed, and is called unreachable on
   expect(probes).toBe(1);
 });
 
+test("waiting requests share one probe, but a request with another timeout sends its own", async () => {
+  const [sent, timers, probes] = [[], [], new Map()];
+  const fetch = (url: string) => {
+    const response = Promise.withResolvers<Response>();
+    if (url.endsWith("/alive")) sent.push(response);
+    return response.promise;
+  };
+  const after = (_delay: number, act: () => void) => {
+    timers.push(act);
+    return () => undefined;
+  };
+  const call = (usesSlowProbe: boolean) => {
+    const reached = reach(() => ({ fetch }), {
+      path: "/",
+      init: {},
+      budgetMillis: 60_000,
+      after,
+      probes,
+      usesSlowProbe,
+    });
+    timers.at(-1)();
+    return reached;
+  };
+  const [first, second] = [call(false), call(false), call(true)];
+  expect(sent).toHaveLength(2);
+  sent[0].reject(new Error("connection closed"));
+  expect(await Promise.all([first, second])).toMatchObject([{ kind: "unreachable" }, { kind: "unreachable" }]);
+  void call(false);
+  void call(true);
+  expect(sent).toHaveLength(3);
+});
+
 describe("a call that fails", () => {
   test("reports the node as unreachable only if its probe fails", async () => {
     const call = { path: "/request", init: {}, budgetMillis: 1_000, after };

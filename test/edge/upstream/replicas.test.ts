@@ -1,6 +1,6 @@
 // Which servers a shard and an edge in Europe contact, if the primary `us` has the replica `eu`.
 
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { regionPlace } from "../../../config/schema/places.ts";
 import type { ConfigInput, Origin, Route } from "../../../config/schema/schema.ts";
@@ -12,7 +12,7 @@ import type { Admitted } from "../../../edge/request/admit.ts";
 import { markWriter } from "../../../edge/request/writer-cookie.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import { ReplicaLag } from "../../../edge/shard/purges/replica-lag.ts";
-import { NO_FREE_CONNECTION, SHIELD_FAILURES } from "../../../edge/tier/failures.ts";
+import { SHIELD_FAILURES } from "../../../edge/tier/failures.ts";
 import type { UpstreamRequest, UpstreamResponse, UpstreamResult } from "../../../edge/tier/tier.ts";
 import type { RequestContext } from "../../../edge/tier/wire.ts";
 import { edgeReader } from "../../../edge/upstream/edge-reader.ts";
@@ -57,7 +57,6 @@ class Site extends ShardWorld {
   readonly place = regionPlace(this.config, "weur");
   lag = this.restarted();
   down: string[] = [];
-  failure: UpstreamResult = SHIELD_FAILURES.lost;
   status = 200;
   headers: Record<string, string> = PUBLIC;
   servers: string[] = [];
@@ -87,7 +86,7 @@ class Site extends ShardWorld {
         this.servers.push(origin);
         if (!this.down.includes(origin)) return { ...this.response, origin };
       }
-      return this.failure;
+      return SHIELD_FAILURES.lost;
     };
     return fetchFromNearest(request, this, () => reader, inTurn);
   }
@@ -139,7 +138,6 @@ describe("a shard", () => {
     ["a 500 without the primary", requestWith(), { status: 500, down: ["us"] }, "eu us: eu"],
     ["a 503 that failover has left", requestWith(), { status: 503 }, "eu: eu"],
     ["a 404 without the primary", requestWith(), { status: 404, down: ["us"] }, "eu us: eu"],
-    ["a 404 to hand over", requestWith(), { status: 404, down: ["us"], failure: NO_FREE_CONNECTION }, "eu us: fails"],
     ["a 304 for the client's copy", own({}), { status: 304, headers: {} }, "eu us: checked"],
     ["a 304 for its own", requestWith({ stored: headersOf(PUBLIC) }), { status: 304, headers: {} }, "eu: eu"],
   ])("chooses the servers for %s", async (_name, request, state, expected) => {
@@ -196,22 +194,6 @@ describe("a shard", () => {
     expect(await site.read()).toBe("eu: eu");
   });
 
-  test.each([
-    ["nothing", () => undefined, 0],
-    ["a purge of another URL", (site) => site.purge({ kind: "url", url: `${URL_A}/other` }), 0],
-    ["a purge of any tag", (site) => site.purge({ kind: "tag", tag: "other" }), 1],
-    ["a change of any group", (site) => site.lag.note({ ...changeOf(), groups: ["other"] }), 1],
-    ["the loss of its lease and of the primary", (site) => Object.assign(site, { leases: false }), 0],
-  ])("decides after %s whether an edge may use the replica's slot", async (_name, happen, cancelled) => {
-    const slot = { origin: "eu", cancel: vi.fn() };
-    const site = Object.assign(new Site(), { down: ["eu", "us"], failure: { ...NO_FREE_CONNECTION, slot } });
-    // The site begins with two purges by tag.
-    site.now = epochMillis(site.now + 60_000);
-    happen(site);
-    await site.read();
-    expect(slot.cancel).toHaveBeenCalledTimes(cancelled);
-  });
-
   test("fetches a segment from the next server only if its ETag differs", () => {
     const request = requestWith({}, { segment: { etag: '"1"', total: 9 } } as Partial<RequestContext>);
     const sites = ['"1"', '"2"'].map((etag) => Object.assign(new Site(), { status: 206, headers: { etag } }));
@@ -236,24 +218,10 @@ describe("an edge", () => {
     ["a page with only a cookie", undefined, { headers: { "set-cookie": "a=1" } }, "eu: eu"],
     ["a fallback", "shards-unavailable", {}, "us: cacheable"],
     ["a fallback without the primary", "shards-unavailable", { down: ["us"] }, "us eu: eu"],
-    ["a handover without the primary", "no-free-connection", { down: ["us"] }, "us: fails"],
   ])("chooses the servers for %s", async (_name, fallback, state, expected) => {
     const site = Object.assign(new Site(), state);
     const request = requestWith({ headers: headersOf({ cookie: "session=1" }) }, { passes: true });
     const admitted = { config: site.config, route: site.route, place: { coordinates: site.place }, fallback };
-    expect(await site.read(request, edgeReader(request, admitted as Admitted))).toBe(expected);
-  });
-
-  // During a deployment, the shard may have another configuration.
-  test.each([
-    ["eu", "eu: eu"],
-    ["spare", "us: cacheable"],
-    ["unknown", "us: cacheable"],
-  ])("follows a handover to %s only if it knows that server as a replica", async (replica, expected) => {
-    const site = new Site();
-    const request = requestWith({}, { passes: true });
-    const { config, route, place: coordinates } = site;
-    const admitted = { config, route, place: { coordinates }, fallback: "no-free-connection", replica };
     expect(await site.read(request, edgeReader(request, admitted as Admitted))).toBe(expected);
   });
 

@@ -148,9 +148,9 @@ test("a crowd's page goes first, then a known one, then a new one, and then one 
   let visitors = 1;
   for (const path of ["/first", "/old"]) await site.send(path);
   await site.world.advance(5_000);
-  await site.send("/new", { urgency: () => ({ priority: "low" }) });
+  await site.send("/new", { urgency: () => ({ isSpare: true }) });
   await site.send("/known");
-  await site.send("/crowd", { urgency: () => ({ priority: "low", visitors }) });
+  await site.send("/crowd", { urgency: () => ({ isSpare: true, visitors }) });
   visitors = 5;
   for (const index of [0, 1, 2, 3]) await site.respond(index);
   expect(site.sent()).toEqual(["/first", "/crowd", "/known", "/new", "/old"]);
@@ -166,4 +166,24 @@ test("a waiting visitor gets the room that a crawlers' queue gives to visitors",
   await site.send("/search/2", { wants: "crawl" });
   await site.world.advance(250);
   expect(site.sent()).toContain("/shop/tea");
+});
+
+test("a popular page goes before URLs that are requested once, until such pages hold half of the places", async () => {
+  const site = siteWith({ maxConcurrent: 4 });
+  const send = (path: string, lateFor?: number) => site.send(path, { wants: "page", lateFor });
+  for (const path of ["/1", "/2", "/3", "/4", "/5"]) await send(path);
+  for (const path of ["/popular-1", "/popular-2", "/popular-3"]) await send(path, 2_000);
+  for (const index of [0, 1, 2]) await site.respond(index);
+  expect(site.sent().slice(4)).toEqual(["/popular-1", "/popular-2", "/5"]);
+});
+
+test("late guests wait until a request has passed the origin's queue, whose length is not taken for its latency", async () => {
+  const site = siteWith();
+  const first = await site.send("/popular", { lateFor: 2_000 });
+  await site.burst(99, "/popular", { lateFor: 2_000 });
+  expect(site.sent()).toHaveLength(2);
+  await site.world.advance(4_000);
+  await site.respond(0);
+  expect(site.sent()).toHaveLength(97);
+  expect(first.outcome).toMatchObject({ timeliness: { lateAfter: 2_000, keepsUp: false } });
 });

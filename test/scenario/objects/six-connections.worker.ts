@@ -1,12 +1,12 @@
-// The deployed script under the strictest reading of the platform's limit, which workerd lacks: a shard waits for six
-// response headers at once, from origins and objects together, and further requests queue in order. `/leases` returns
-// how many responses each shard has got from its hub.
+// The deployed script under the strictest reading of the platform's limit, which workerd lacks: a shard or a fetcher
+// waits for six response headers at once, from origins and objects together, and further requests queue in order.
+// `/leases` returns how many responses each shard has got from its hub.
 
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { liftTimeouts } from "../../../edge/local/lift-timeouts.ts";
-import edge, { Shard as RealShard } from "../../../edge/worker.ts";
+import edge, { Meter as RealMeter, Shard as RealShard } from "../../../edge/worker.ts";
 
-export { Hub, Meter } from "../../../edge/worker.ts";
+export { Hub } from "../../../edge/worker.ts";
 
 liftTimeouts();
 
@@ -38,6 +38,12 @@ function withSixConnections(env: Environment, shard: string): Environment {
 }
 
 export class Shard extends RealShard {
+  constructor(ctx: DurableObjectState, env: Environment) {
+    super(ctx, withSixConnections(env, ctx.id.name ?? ""));
+  }
+}
+
+export class Meter extends RealMeter {
   constructor(ctx: DurableObjectState, env: Environment) {
     super(ctx, withSixConnections(env, ctx.id.name ?? ""));
   }

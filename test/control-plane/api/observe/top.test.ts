@@ -68,6 +68,13 @@ test("a token limited to hosts sees their URLs, and neither routes nor tags", as
   expect([response.routes, response.tags]).toEqual([[], []]);
 });
 
+test("a cause that only release 0.28 has counted keeps its misses, and gets no advice", async () => {
+  const world = await Deployment.start();
+  world.measure("weur", {}, { routes: { all: counts(20, { "no-free-connection": 5 }) } });
+  const [route] = (await tops(world)).routes;
+  expect(route?.causes).toEqual([{ cause: "no-free-connection", misses: 5, text: "no free connection" }]);
+});
+
 test("a cause is explained in words, even one that is not in the list", () => {
   expect(explainCause("private")).toMatchObject({ text: "the origin marks it as private" });
   expect(explainCause("origin-refused")).toEqual({ text: "origin refused" });
