@@ -1,6 +1,7 @@
 // Formats numbers and instants: at most three significant digits, a short unit, and a dash for unknown values (never a
 // zero, which is a measurement). Widths stay steady from one refresh to the next, so that nothing jumps.
 
+import { formatPercentile } from "../../config/runtime/metrics/percentile-bounds.ts";
 import { inLargestUnit } from "../../config/runtime/text/wording.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
@@ -63,6 +64,10 @@ export function formatMillis(value: number | null | undefined): string {
   if (value === 0) return "0 ms";
   return value < 999.5 ? `${significant(value)} ms` : `${significant(value / 1000)} s`;
 }
+
+/** The bounds of a percentile, from its estimate in milliseconds. */
+export const formatBounds = (estimate: number | null | undefined): string =>
+  typeof estimate === "number" ? formatPercentile(estimate) : UNKNOWN;
 
 /**
  * How long ago, in the largest whole unit: `now`, `12 s ago`, `3 min ago`, `2 h ago`, `5 d ago`. Instants ahead of our

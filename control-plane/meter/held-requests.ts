@@ -1,11 +1,10 @@
-// Finds origins whose requests wait in the shards' limiters (origin/count.ts). This needs no baseline of usual response
-// times, so it covers any kind of request, and an origin that was overloaded from the start. Each meter keeps the last
-// minute, and all regions are evaluated together.
+// Finds origins whose requests wait in the shards' limiters (origin/count.ts). Only this finding says that
+// Meridian's own queue causes a wait. Each meter keeps the last minute, and all regions are evaluated together.
 
 import { type HeldSpan, type Measurements, parseSeriesKey, seriesKey } from "../../config/runtime/metrics/counters.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 
-const SPAN_MILLIS = 10_000;
+export const SPAN_MILLIS = 10_000;
 const RECENT_MILLIS = 60_000;
 /**
  * An origin is reported once at least `requests` requests have waited for it, spread over at least `spans` ten-second

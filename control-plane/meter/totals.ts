@@ -14,10 +14,7 @@ import { metricOf, TIME_BUCKETS } from "../../config/runtime/metrics/metric-cata
  * The maximum number of metric series in one meter: as many as fit into one stored value of 2 MB, with room to spare.
  */
 export const METER_SERIES = 4_096;
-/**
- * The share of a meter's series that may be histograms, which are larger. Each tier and each origin needs one
- * histogram.
- */
+/** The share of a meter's series that may be histograms, which are larger. */
 const HISTOGRAM_SHARE = 1 / 32;
 
 export interface Totals extends Measurements {
@@ -90,7 +87,7 @@ export function addDistributions(before: Distribution | undefined, added: Distri
  * Whether a histogram is valid. One with another number of buckets comes from a release with other bounds, and cannot
  * be added.
  */
-export const isDistribution = (value: Distribution): boolean =>
+const isDistribution = (value: Distribution): boolean =>
   value.buckets.length === TIME_BUCKETS.length + 1 &&
   value.buckets.every((bucket) => Number.isFinite(bucket) && bucket >= 0) &&
   Number.isFinite(value.sum);

@@ -47,8 +47,11 @@ describe.skipIf(executable === undefined)(`the dashboard of a site whose origin 
       visits.push(cdn.visit("/offer", "DE"));
       await page.waitForResponse("**/v1/regions");
     }
-    await page.getByRole("heading", { name: "Visitors are waiting for the origin site" }).waitFor();
-    await page.locator(".verdict.warn").getByText("3 requests for a page had no response after 10 s.").waitFor();
+    await page.getByRole("heading", { name: "Requests are waiting for the origin site" }).waitFor();
+    await page
+      .locator(".verdict.warn")
+      .getByText(/3 of \d requests to the origin site waited over 3 s/)
+      .waitFor();
 
     recovery.resolve();
     expect((await Promise.all(visits)).map(({ status }) => status)).toEqual([200, 200, 200]);

@@ -124,8 +124,10 @@ describe.skipIf(executable === undefined)(`the dashboard of a site with failures
       new RegExp(`Hit ratio\\s+${percent(hits, requests)}\\s+${hits} of ${requests} requests`),
     );
     expect(await summary.innerText()).toMatch(/Sent to visitors\s+≥ [\d.]+ (Ki)?B\s+origin: unknown/);
-    expect(await summary.innerText()).toMatch(/Cached page, mean\s+.* m?s\s+origin: median .* m?s/);
-    await page.getByRole("img", { name: /^Origin time over time: median [\d.]+ m?s, p95 [\d.]+ m?s;/ }).waitFor();
+    expect(await summary.innerText()).toMatch(/Cached page, mean\s+.* m?s\s+via the origin: .* m?s/);
+    await page
+      .getByRole("img", { name: /^To the origin and back over time: mean [\d.]+ m?s, p95 [\d.]+ m?s to [\d.]+ m?s;/ })
+      .waitFor();
     expect(await summary.innerText()).not.toContain("A hit is");
     await page.getByRole("radio", { name: "Day" }).focus();
     await page.keyboard.press("Tab");

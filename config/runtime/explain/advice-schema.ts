@@ -49,7 +49,7 @@ export const withheldListSchema = z
 
 export const adviceListSchema = z.array(adviceSchema).optional().meta({
   description:
-    "Changes that would give hits, tried on the misses of the last ten to twenty minutes. Absent if there are none, and for a token that is limited to hosts",
+    "Changes that would give hits, tried on recent misses. Absent if there are none, and for a token that is limited to hosts",
 });
 
 export type Advice = Readonly<z.output<typeof adviceSchema>>;
