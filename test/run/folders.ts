@@ -82,7 +82,8 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/local/watch/": ["scenario/local/up", "package/edits"],
   "control-plane/membership/": [...scenarios("hub drain"), "sim/gossip-scale"],
   "control-plane/meter/": [
-    "deployed/headline waits",
+    "deployed/headline",
+    "deployed/waits",
     "deployed/miss-causes",
     ...scenarios("control-plane top-cookies idle evictions"),
     "cost/current",
