@@ -9,6 +9,8 @@ export const LINKS_PATH = "/links";
  * that version.
  */
 export const RENEW_PATH = "/renew";
+/** The path that makes a local region store its pending counts and requests, before its process stops. */
+export const FLUSH_PATH = "/flush";
 
 /**
  * The bindings for origins that were added or moved during a local run, by `linkKey`. A running process cannot get new

@@ -26,11 +26,11 @@ export interface PageControls {
   lookUp(text: string, from?: string): void;
   /** Purges the URL that is open in the dialog. A prefix is confirmed first. */
   purgeOpened(): void;
-  /** Reloads the purge receipt shown in the dialog. */
-  readReceipt(): void;
+  /** Reloads the receipt or the request shown in the dialog. */
+  readOpened(): void;
   /** Fetches the open receipt again, and saves it as a file. */
   downloadReceipt(): void;
-  closeReceipt(): void;
+  closeDialog(): void;
   /** Starts the live tail with these filters, until `pause`. */
   listen(filters: TailFilters): void;
   pause(): void;

@@ -36,7 +36,7 @@ export const DASHBOARD_LIMITS = {
   dashboardPurgeSeconds: 5,
   /** Requests that the live tail keeps: two screens full. */
   dashboardTailRequests: 40,
-  /** Requests or groups that a search of the past shows. */
+  /** Requests on one page of a search of the past. */
   dashboardPastRequests: 100,
   /**
    * The live tail's stream counts as broken after this much silence. The API sends a line at least every five seconds.

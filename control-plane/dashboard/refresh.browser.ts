@@ -105,9 +105,11 @@ export async function fetchReceipt({ api }: PageSession, id: string): Promise<Pa
   return api.call("receipt", `purges/${id}`);
 }
 
-/** Fetches the receipt that the page's address names, if any. */
-export async function readReceipt(session: PageSession): Promise<void> {
+/** Fetches the receipt or the request that the page's address names, if any. */
+export async function readOpened(session: PageSession): Promise<void> {
   const { address: of } = session.state();
+  const request = of.request && (await session.api.call("request", `requests/${of.request}`));
+  if (request) session.dispatch({ kind: "learned", of, opened: { request } });
   if (of.receipt === undefined) return;
   const receipt = openReceiptOf(await fetchReceipt(session, of.receipt));
   session.dispatch({ kind: "learned", of, opened: { receipt } });

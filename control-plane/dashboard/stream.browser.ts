@@ -2,7 +2,10 @@
 // Requests view is open, not paused and not idle, with the filters in the address. Each start also searches the past,
 // and for a period, an id or a grouping it does nothing else.
 
-import { instantOfPeriod } from "../client/past-result.ts";
+import { PAST_ROWS } from "../../config/runtime/metrics/past-requests.ts";
+import type { PastRequestsQuery } from "../api/observe/past-requests.ts";
+import { readPeriod } from "../client/past-filters.ts";
+import { searchPast } from "../client/past-search.ts";
 import { queryOf } from "./api-client.browser.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
 import { isRefusal } from "./model.ts";
@@ -34,6 +37,10 @@ export function liveStream({ api, signal, state, dispatch }: PageSession): LiveS
     const { signal: stopped } = own;
     followed = wishOf(state());
     if (signal.aborted) return;
+    const { address, tail } = state();
+    // A page that is loaded while paused still shows the latest requests.
+    if (followed === "paused" && address.view === "requests" && tail.past === undefined)
+      void search(tail.filters, stopped);
     if (typeof followed === "string") return set({ kind: followed });
     const filters = followed;
     const invalid = filterProblem(filters);
@@ -51,11 +58,17 @@ export function liveStream({ api, signal, state, dispatch }: PageSession): LiveS
   }
 
   async function search(filters: TailFilters, stopped: AbortSignal): Promise<void> {
-    if (stopped.aborted || !maySearchIn(state())) return;
-    const [since = "", until = ""] = [filters.since, filters.until].map((text) => instantOfPeriod(text, Date.now()));
-    const limit = `${isSearch(filters) ? DASHBOARD_LIMITS.dashboardPastRequests : DASHBOARD_LIMITS.dashboardTailRequests}`;
-    const past = await api.call("past", `requests?${queryOf({ ...filters, since, until, limit })}`);
-    if (!stopped.aborted) dispatch({ kind: "searched", past });
+    const period = readPeriod(filters, "local", Date.now());
+    if (typeof period === "string" || !maySearchIn(state())) return;
+    const call = async (query: PastRequestsQuery) => {
+      const past = stopped.aborted ? undefined : await api.call("past", `requests?${queryOf(query)}`);
+      if (past?.kind === "problem" && !stopped.aborted) dispatch({ kind: "searched", past });
+      return past?.kind === "value" ? past.value : undefined;
+    };
+    const { dashboardPastRequests, dashboardTailRequests } = DASHBOARD_LIMITS;
+    const limit = filters.groupBy ? PAST_ROWS : isSearch(filters) ? dashboardPastRequests : dashboardTailRequests;
+    const value = await searchPast({ ...filters, ...period }, limit, call, () => undefined);
+    if (value && !stopped.aborted) dispatch({ kind: "searched", past: { kind: "value", value } });
   }
 
   function renew(): void {

@@ -3,7 +3,7 @@
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { matchesFilter } from "../../config/runtime/metrics/tail.ts";
-import { instantOfPeriod, PERIOD_FORMS } from "../client/past-result.ts";
+import { PERIOD_FORMS, readPathFilter, readPeriod } from "../client/past-filters.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
 import { instantOf, type PageProblem, type PageResult, type PageTailEvent } from "./model.ts";
 import type { Responses } from "./responses.ts";
@@ -67,10 +67,9 @@ export function filtersFrom(typed: (name: keyof TailFilters) => string): TailFil
       .split(/[\s,]+/)
       .filter(Boolean)
       .join(",");
-  const [, host = list("host"), rest = ""] = /^(?:https?:\/\/([^/?#]+))?([^#]*)/i.exec(text("path")) ?? [];
-  const path = rest.replace(/\*+$/, "").replace(/^(?=[^/])/, "/");
+  const { host = list("host"), path } = readPathFilter(text("path"));
   return {
-    ...{ status: list("status"), outcome: list("outcome"), host: host.toLowerCase(), path, region: list("region") },
+    ...{ status: list("status"), outcome: list("outcome"), host, path, region: list("region") },
     ...{ since: text("since"), until: text("until"), id: list("id"), groupBy: list("groupBy") },
   };
 }
@@ -80,8 +79,9 @@ export function filterProblem({ path, since, until }: TailFilters): PageProblem 
   const refused = (title: string): PageProblem => ({ status: 400, title, errors: [] });
   if (path.includes("*"))
     return refused("Path prefix takes the beginning of a path, such as /products/, and no pattern");
-  const isTime = (text: string): boolean => text === "" || instantOfPeriod(text, 0) !== undefined;
-  return isTime(since) && isTime(until) ? undefined : refused(`Since and Until take ${PERIOD_FORMS}`);
+  return typeof readPeriod({ since, until }, "local", 0) === "string"
+    ? refused(`Since and Until take ${PERIOD_FORMS}`)
+    : undefined;
 }
 
 /** The state with `filters`. The rows that match them stay. */
@@ -103,9 +103,12 @@ export function withPast(tail: TailState, past: PageResult<Responses["past"]>): 
   return { ...tail, past, requests: latest([...found, ...tail.requests]) };
 }
 
+/** A write whose client left has two rows. */
+export const rowKeyOf = ({ requestId, status }: PageTailRequest): string => `${requestId} ${status}`;
+
 /** The newest requests, each once. Of two rows for one request, the later in `requests` is kept. */
 const latest = (requests: readonly PageTailRequest[]): PageTailRequest[] =>
-  [...new Map(requests.map((request) => [request.requestId, request])).values()]
+  [...new Map(requests.map((request) => [rowKeyOf(request), request])).values()]
     .sort((a, b) => instantOf(b.at) - instantOf(a.at))
     .slice(0, DASHBOARD_LIMITS.dashboardTailRequests);
 

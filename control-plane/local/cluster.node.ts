@@ -5,6 +5,7 @@
 import type { IncomingMessage, Server } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LIMITS } from "../../config/limits.ts";
+import { FLUSH_PATH } from "../../config/rpc/reload.ts";
 import type { Coordinates, RegionId } from "../../config/runtime/geo/regions.ts";
 import type { Waits } from "../../config/runtime/time/waits.ts";
 import type { Millis } from "../../config/runtime/units.ts";
@@ -19,7 +20,7 @@ import type { Link } from "./link/link.node.ts";
 import { Cables, type LinkEnd, linkName } from "./link/links.node.ts";
 import type { OriginWay } from "./link/origin-ways.node.ts";
 import type { BindingServer } from "./own-code/binding-server.node.ts";
-import { queryBehind, queryDrained, queryHealth, sendClock, sendWaits } from "./query-region.node.ts";
+import { queryBehind, queryDrained, queryHealth, sendClock, sendReload, sendWaits } from "./query-region.node.ts";
 import type { LocalRegion } from "./region.node.ts";
 import type { RegionRecord, RunRecord, StartedFrom } from "./state/state-files.ts";
 import type { StateFolder } from "./state/state-folder.node.ts";
@@ -30,6 +31,8 @@ import { type Child, Supervised } from "./supervision/supervised.node.ts";
 
 /** How long to wait for a started region's hub to join, before clients are admitted anyway. */
 const REGION_GREETING_MILLIS = 10_000;
+/** How long a stop waits for regions to store their last requests. */
+const FLUSH_MILLIS = 2_000;
 
 /** A run's addresses: URLs without a trailing slash. */
 export interface Addresses {
@@ -157,6 +160,7 @@ export class Cluster implements Controls {
 
   /** Stops all regions and their links, so that others can be added. Their state on disk is preserved. */
   async removeRegions(): Promise<void> {
+    await this.#flush();
     const members = [...this.#regions.values()];
     await Promise.all(members.map(({ supervised }) => supervised.stop()));
     for (const { process } of members) this.#supervised.delete(process);
@@ -202,7 +206,7 @@ export class Cluster implements Controls {
     });
   }
 
-  /** Stops every process of the run, within LIMITS.stopMillis. */
+  /** Stops every process of the run, within `FLUSH_MILLIS` and LIMITS.stopMillis. */
   stop(): Promise<void> {
     this.#stopped ??= this.#end();
     return this.#stopped;
@@ -382,7 +386,16 @@ export class Cluster implements Controls {
     await Promise.all([...links.map((link) => link.close()), ...this.receivers.splice(0).map(closeDoor)]);
   }
 
+  /** Lets each region store its last seconds' counts and requests. */
+  async #flush(): Promise<void> {
+    const flushed = this.listening().map(({ id, options }) =>
+      sendReload(options.ports.control, options.bindings.CLUSTER_KEY ?? "", FLUSH_PATH, id),
+    );
+    await Promise.race([Promise.all(flushed), sleep(FLUSH_MILLIS, undefined, { ref: false })]);
+  }
+
   async #end(): Promise<void> {
+    await this.#flush();
     const processes = [...this.#regions.values()].map(({ process }) => process);
     const pids = [...processes, this.#bindingServer].flatMap((runtime) => runtime?.pid ?? []);
     const all = Promise.all([

@@ -34,4 +34,8 @@ export function causeOf(
   return reason === "uri-miss" ? (hasQuery() ? "query" : "new") : reason;
 }
 
+/** Why an expired response was served, as the `detail` of the cache that had it; undefined for other outcomes. */
+export const staleCauseOf = (outcome: string | undefined, members: readonly string[] = []): string | undefined =>
+  outcome === "stale" ? members.map(detailOf).findLast(Boolean) : undefined;
+
 const detailOf = (member: string): string | undefined => /;detail="?([\w-]+)/.exec(member)?.[1];

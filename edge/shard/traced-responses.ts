@@ -6,7 +6,7 @@ import type { TracedResponse } from "../../config/runtime/metrics/traced-respons
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { type EpochMillis, toSeconds } from "../../config/runtime/units.ts";
 import { ageAt } from "../http/stored-response.ts";
-import { causeOf } from "../observe/cause.ts";
+import { causeOf, staleCauseOf } from "../observe/cause.ts";
 import type { TierRequest, TierResponse } from "../tier/tier.ts";
 
 /** The length to which a response's URL, and each member of its Cache-Status, is cut when recorded for look-ups. */
@@ -53,7 +53,11 @@ export class TracedResponses {
     return found.map((response) => {
       const { url, cacheStatus } = response;
       const cause = causeOf(response, cacheStatus, { hasQuery: () => url.includes("?"), isTooLarge: false });
-      return { ...response, cause, cacheStatus: cacheStatus.map(short) };
+      return {
+        ...response,
+        cause: cause ?? staleCauseOf(response.outcome, cacheStatus),
+        cacheStatus: cacheStatus.map(short),
+      };
     });
   }
 }

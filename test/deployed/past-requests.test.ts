@@ -54,6 +54,49 @@ test("a crawler's flood is a marked sample, and displaces no error", async () =>
   expect(errors).toMatchObject({ isSampled: false, groups: [{ values: { path: "/checkout" }, requests: 1 }] });
 });
 
+test("a scanner's flood hides no visitor, and no failure", async () => {
+  const respond = (request) => (request.url.includes("/wp/") ? page("none", {}, 404) : shop(request));
+  const site = await WholeSite.start({ world: "one", respond });
+  const pathOf = (index) => ["/tea", "/checkout"][index % 40] ?? `/wp/${index}.php`;
+  await site.steadily(1_200, 50, (index) => site.visit(pathOf(index)));
+  for (const path of ["/tea", "/checkout"])
+    expect((await search(site, `path=${path}`)).requests.length, path).toBeGreaterThan(24);
+});
+
+test.each([
+  ["stale-while-revalidate", "expired, and being refreshed in the background"],
+  ["stale-if-error", "the origin responded with 500"],
+])("under %s, a stale response says why, and the origin's failure has a row", async (directive, cause) => {
+  let status = 200;
+  const respond = () => page("<!doctype html>", { "cache-control": `max-age=60, ${directive}=3600` }, status);
+  const site = await WholeSite.start({ world: "one", respond });
+  await site.steadily(3, 1_000, () => site.visit("/price?size=2"));
+  await site.pass(2 * MINUTE);
+  status = 500;
+  const stale = await site.get("/price?size=2");
+  await site.pass(MINUTE);
+  expect((await search(site, `id=${idOf(stale)}`)).requests).toMatchObject([{ status: 200, outcome: "stale", cause }]);
+  const { requests } = await search(site, "status=5xx&path=/price");
+  expect(requests).toMatchObject([{ status: 500, outcome: "refresh", host: "www.site.test", path: "/price?size=2" }]);
+});
+
+test("a filter with a part that is not stored finds its request, and says what else it matches", async () => {
+  const site = await WholeSite.start({ world: "one", respond: shop });
+  const order = "/checkout/3f2b8c1e-9a7d-4e21-b6c3-1d2e3f4a5b6c";
+  for (const path of ["/checkout?step=pay", order]) await site.get(path);
+  await site.pass(MINUTE);
+  for (const [path, stored] of [
+    ["/checkout?step=pay", "/checkout?…"],
+    ["/checkout?…", "/checkout?…"],
+    [order, "/checkout/…"],
+    ["/checkout/…", "/checkout/…"],
+  ]) {
+    const found = await search(site, new URLSearchParams({ path }));
+    expect(found, path).toMatchObject({ requests: [{ path: stored }], searchedPath: stored });
+  }
+  expect(await search(site, "path=/checkout")).not.toHaveProperty("searchedPath");
+});
+
 test("the slowest URLs come first on request", async () => {
   const respond = async ({ url }, site) => {
     if (url.includes("/search")) await site.wait(1_500);
@@ -88,7 +131,7 @@ test("a later residency deletes the requests of the regions that it excludes", a
   expect((await search(site, "path=/eu/")).requests.map(({ region }) => region)).toEqual(["weur"]);
 });
 
-test("a meter that cannot write requests loses no counts", async () => {
+test("a meter that cannot write requests says so, and loses no counts", async () => {
   const site = await WholeSite.start({ world: "one", respond: shop });
   const { run } = StatementSync.prototype;
   const refusing = vi.spyOn(StatementSync.prototype, "run").mockImplementation(function (...values) {
@@ -98,8 +141,12 @@ test("a meter that cannot write requests loses no counts", async () => {
   onTestFinished(() => refusing.mockRestore());
   await site.steadily(5, 700, () => site.visit("/checkout"));
   await site.pass(MINUTE);
-  expect((await search(site, "path=/checkout")).requests).toEqual([]);
+  expect(await search(site, "path=/checkout")).toMatchObject({ requests: [], unstored: [{ region: "enam" }] });
   expect(site.platform.storedIn("meter:enam")).toContain('|5xx|all":5');
+  refusing.mockRestore();
+  await site.get("/checkout");
+  await site.pass(MINUTE);
+  expect(await search(site)).not.toHaveProperty("unstored");
 });
 
 test("a token that may only read explains an id, but cannot search", async () => {
@@ -129,7 +176,7 @@ test.each([
   ["since=2027-01-05T14:05:00", "zone"],
   ["groupBy=colour", "groupBy"],
   ["region=oc", "region"],
-  [`id=${"a".repeat(32)}&since=2027-01-05T14:05:00Z`, "omit since"],
+  ["groupBy=minute,path,minute", "nothing twice"],
   ["since=2027-01-05T14:05:00Z&until=2027-01-05T14:00:00Z", "before until"],
 ])("%s is refused by name", async (query, name) => {
   const site = await WholeSite.start({ world: "one" });

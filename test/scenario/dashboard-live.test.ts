@@ -69,7 +69,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
       .toBe(true);
     await open("Site");
     await page.getByRole("img", { name: /Hit ratio over time: \d/ }).waitFor();
-    await page.getByRole("img", { name: /Time to first byte over time: median \d/ }).waitFor();
+    await page.getByRole("img", { name: /Time to first byte over time: mean \d/ }).waitFor();
   });
 
   it("explains which region would serve a URL, and what is stored where", async () => {

@@ -19,6 +19,7 @@ import { versionsPanel } from "./network/versions.browser.tsx";
 import { purgeFormPanel } from "./purges/purge-form.browser.tsx";
 import { purgeListPanel } from "./purges/purge-list.browser.tsx";
 import { receiptDialog } from "./purges/receipt.browser.tsx";
+import { requestDialog } from "./request.browser.tsx";
 import { errorsPanel, tailPanel } from "./requests.browser.tsx";
 import { countriesPanel } from "./site/countries.browser.tsx";
 import { endingsPanel } from "./site/endings.browser.tsx";
@@ -50,6 +51,7 @@ export function page(state: PageState, controls: PageControls): JSX.Element {
       </main>
       {urlDialog(state, controls)}
       {receiptDialog(state, controls)}
+      {requestDialog(state, controls)}
       {questionDialog(state, controls)}
     </div>
   );

@@ -60,8 +60,8 @@ it("reads a pasted URL as its host and path", () => {
   expect(filters).toEqual({ ...NO_FILTERS, host: "shop.example", path: "/tea?size=2" });
 });
 
-it.each(["14:05", "2027-02-30T10:00Z", "2027-01-05T14:05", "yesterday"])("refuses %s as a time", (since) => {
-  expect(filterProblem({ ...NO_FILTERS, since })?.title).toContain("an instant with its zone");
+it.each(["25:05", "2027-02-30T10:00Z", "yesterday"])("refuses %s as a time", (since) => {
+  expect(filterProblem({ ...NO_FILTERS, since })?.title).toContain("Since and Until take 30m");
 });
 
 it("keeps the rows that match a narrower filter", () => {

@@ -29,7 +29,7 @@ async function logs(found, ...options) {
 it("prints the oldest request first, under its date, with its copy", async () => {
   const earlier = { ...HIT, at: "2026-11-19T23:00:00.000Z", requestId: "e", weight: 8 };
   const run = await logs({ requests: [HIT, earlier] }, "--since", "2026-11-19T13:00+01:00", "--path", "/price");
-  expect(api.requests[0].url).toBe("/v1/requests?path=%2Fprice&since=2026-11-19T12%3A00%3A00.000Z");
+  expect(api.requests[0].url).toBe("/v1/requests?path=%2Fprice&since=2026-11-19T12%3A00%3A00.000Z&limit=100");
   expect(run.exit).toBe(0);
   expect(run.out.split("\n")).toEqual([
     "2026-11-19",
@@ -55,14 +55,14 @@ it("says where else to look when nothing is found", async () => {
 
 it.each([
   [{ missing: ["weur"] }, "weur did not respond"],
-  [{ stopped: [{ region: "weur", at: NOTHING.until }] }, "weur had too much to read"],
+  [{ stopped: [{ region: "weur", at: NOTHING.until }] }, "weur stopped responding"],
 ])("exits with 3 after %j, also with --json", async (gap, note) => {
   const run = await logs(gap, "--json");
   expect(run).toMatchObject({ exit: 3, err: expect.stringContaining(note) });
   expect(JSON.parse(run.out)).toMatchObject(gap);
 });
 
-it.each(["2027-02-30T10:00Z", "2027-01-05T14:05", "14:05", "yesterday"])("refuses --since %s", async (time) => {
+it.each(["2027-02-30T10:00Z", "25:05", "yesterday"])("refuses --since %s", async (time) => {
   expect(await logs({}, "--since", time)).toMatchObject({ exit: 2, err: expect.stringContaining("--since takes") });
   expect(api.requests).toEqual([]);
 });
