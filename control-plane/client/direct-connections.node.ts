@@ -51,6 +51,20 @@ export function directConnections(origin: string): Connections {
   };
 }
 
+/** Calls a server on this machine. The global `fetch` would pass the environment's proxy, and show it the token. */
+export const fetchLocal = (url: string, init: Partial<SentRequest> = {}): Promise<ReceivedResponse> => {
+  const { method = "GET", signal = new AbortController().signal } = init;
+  return directConnections(url).send(url, {
+    ...init,
+    method,
+    signal,
+    headers: { ...init.headers, connection: "close" },
+  });
+};
+
+/** The option with which a `MeridianClient` calls this machine. The client uses no more of `fetch` than this has. */
+export const DIRECT = { fetch: fetchLocal as unknown as typeof fetch };
+
 /** Fails a request whose connection does not open in time. The code is undici's, as it is behind a proxy. */
 function limitConnecting(request: ClientRequest, opened: "connect" | "secureConnect"): void {
   request.once("socket", (socket) => {

@@ -2,9 +2,12 @@
 // questions.ts. It is then done or refused, or its result is unknown; a refresh follows, which shows the present state.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
+import { fieldsOf, sendAllowed } from "../client/list-batches.ts";
 import { failedRefill } from "../client/refill-result.ts";
 import type { PageControls } from "./controls.ts";
+import { listsOf } from "./form-lists.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
+import type { PageResult } from "./model.ts";
 import { bodyOf, type FormBody, listProblem } from "./purge-form.ts";
 import { isBroad, type OpenQuestion } from "./questions.ts";
 import { openReceiptOf, receiptFileName } from "./receipt.ts";
@@ -51,11 +54,27 @@ function formBody({ state, dispatch }: PageSession): FormBody | undefined {
   return undefined;
 }
 
+/** Sends the form's body, without the second readings that the token may not purge. */
+function sendLists<Value>(
+  { state }: PageSession,
+  body: FormBody,
+  send: (body: FormBody) => Promise<PageResult<Value>>,
+) {
+  const { scopes } = listsOf(state().form.text, state().form.site);
+  return sendAllowed(
+    body.everything ? [] : scopes,
+    (allowed) => send(body.everything || allowed === scopes ? body : { ...body, ...fieldsOf(allowed) }),
+    (result) => (result.kind === "problem" ? result.problem : undefined),
+  );
+}
+
 async function sendForm(session: PageSession, body: FormBody): Promise<void> {
   const { api, state, dispatch } = session;
   const { idempotencyKey = crypto.randomUUID(), refill: wantsRefill } = state().form;
   dispatch({ kind: "purge-sent", idempotencyKey });
-  const response = await api.change("receipt", "purges", { ...body, idempotencyKey });
+  const response = await sendLists(session, body, (sent) =>
+    api.change("receipt", "purges", { ...sent, idempotencyKey }),
+  );
   if (response.kind === "problem") return dispatch({ kind: "purge-failed", problem: response.problem });
   dispatch({ kind: "purge-accepted", purge: response.value });
   void follow(session, response.value.id);
@@ -94,7 +113,7 @@ async function dryRun(session: PageSession): Promise<void> {
   const body = formBody(session);
   if (body === undefined) return;
   dispatch({ kind: "purge-sent" });
-  const response = await api.call("dryRun", "purges", { ...body, dryRun: true });
+  const response = await sendLists(session, body, (sent) => api.call("dryRun", "purges", { ...sent, dryRun: true }));
   if (response.kind === "value") dispatch({ kind: "dry-run-done", found: response.value });
   else dispatch({ kind: "purge-failed", problem: response.problem });
 }

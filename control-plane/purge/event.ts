@@ -172,6 +172,8 @@ const revokeEvent = {
    * When the token stops being valid, after a rotation's grace period. Absent: at once, whatever a hub's clock says.
    */
   endsAt: instant.optional(),
+  /** Set if a rotation has replaced the token. Stored events of releases up to 0.28 lack it. */
+  isRotation: z.literal(true).optional(),
 };
 
 /**

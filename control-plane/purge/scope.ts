@@ -2,6 +2,7 @@
 // decide what a scope matches. Normalizing is idempotent, so hubs, shards and receipts spell a scope the same way.
 
 import { LIMITS } from "../../config/limits.ts";
+import { MASK } from "../../config/runtime/metrics/masked-url.ts";
 import { normalHost } from "../../config/runtime/url/normal-host.ts";
 import { normalizeUrl } from "../../config/runtime/url/normal-url.ts";
 import type { Scope } from "./event.ts";
@@ -62,6 +63,19 @@ export function whyPattern(url: string, advice?: string): string | undefined {
   const folder = path.slice(0, path.lastIndexOf("/", `${path}*`.indexOf("*")) + 1);
   const instead = advice ?? `Purge the prefix ${query === "*" ? path : folder}`;
   return `a URL names one page, and * is no pattern. ${instead}, or write %2A for a real asterisk`;
+}
+
+/** Matches a segment or a query's value that a screen has masked. */
+const MASKED_PART = new RegExp(`[/?&=]${MASK}(?:[/?&.]|$)`);
+/** Matches a second scheme before the path begins, as a spreadsheet's formula makes it. */
+const SECOND_SCHEME = /^(?:https?:)?\/\/[^/?#\s,;|]*https?:\//i;
+
+/** Why a written URL or prefix can name no page, although it parses; undefined if it can. */
+export function whyNoPage(text: string): string | undefined {
+  if (SECOND_SCHEME.test(text)) return "it has its scheme or its site twice: write each once";
+  return MASKED_PART.test(text)
+    ? `a part of this URL is masked (${MASK}): write the whole URL. If the character is real, write %E2%80%A6`
+    : undefined;
 }
 
 /**

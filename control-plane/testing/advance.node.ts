@@ -14,6 +14,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { ADVANCE_PATH, ADVANCED_BINDING } from "../../config/runtime/testing/test-run.ts";
+import { fetchLocal } from "../client/direct-connections.node.ts";
 import type { Cluster } from "../local/cluster.node.ts";
 
 /** How long an advance of the clocks waits for fills in progress to end. */
@@ -63,10 +64,10 @@ async function setClock(cluster: Cluster, region: RegionId, to: string, quietUnt
     const query = new URLSearchParams({ to, when: performance.now() < quietUntil ? "quiet" : "now", mac });
     const url = `http://127.0.0.1:${ports.control}${ADVANCE_PATH}?${query}`;
     // Without a response the process has just ended, and its state is about to show that.
-    const response = await fetch(url, { method: "POST" }).catch(() => undefined);
+    const response = await fetchLocal(url, { method: "POST" }).catch(() => undefined);
     await response?.body?.cancel();
     if (response === undefined || response.status === 409) continue;
-    if (response.ok) return;
+    if (response.status < 300) return;
     throw new Error(`region ${region} does not advance its clock (${response.status}): it needs the script for tests`);
   }
 }

@@ -8,6 +8,7 @@ import { countryPlace } from "../../config/runtime/geo/country-places.ts";
 import { CF_HEADER } from "../../config/runtime/testing/test-run.ts";
 import { epochMillis, millis } from "../../config/runtime/units.ts";
 import { MeridianClient } from "../client/client.web.ts";
+import { DIRECT } from "../client/direct-connections.node.ts";
 import type { Receipt } from "../client/messages.ts";
 import { withDocumentPaths } from "../package/locations.node.ts";
 import { CookieJar } from "../site/cookie-jar.ts";
@@ -248,7 +249,7 @@ class RunningCdn<Env> implements Cdn<Env> {
     const request = requestOf(purge, this.#sites);
     await this.#awaitEarlier();
     const partial = await this.#launcher.call({ kind: "purge-in-outage", request });
-    return partial ?? new MeridianClient(this.control).purge({ wait: "complete", ...request });
+    return partial ?? new MeridianClient({ ...this.control, ...DIRECT }).purge({ wait: "complete", ...request });
   }
 
   async originRequests(

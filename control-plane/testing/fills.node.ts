@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { FILLS_PATH } from "../../config/runtime/testing/test-run.ts";
+import { fetchLocal } from "../client/direct-connections.node.ts";
 import type { Cluster } from "../local/cluster.node.ts";
 import type { Results } from "./messages.ts";
 
@@ -20,11 +21,12 @@ export async function waitForFills(
   const isFilling = async ({ region }: { readonly region: RegionId }): Promise<boolean> => {
     const { pid, options } = cluster.region(region);
     if (pid === undefined) return false;
-    const response = await fetch(`http://127.0.0.1:${options.ports.control}${FILLS_PATH}`).catch(() => undefined);
+    const response = await fetchLocal(`http://127.0.0.1:${options.ports.control}${FILLS_PATH}`).catch(() => undefined);
     // The region's process has just ended. Count it as busy until the next round sees that it is down.
     if (response === undefined) return true;
     const count = await response.text();
-    if (!response.ok) throw new Error(`region ${region} does not count its fills: it needs the script for tests`);
+    if (response.status >= 300)
+      throw new Error(`region ${region} does not count its fills: it needs the script for tests`);
     return count !== "0";
   };
   while ((await Promise.all(cluster.regions().map(isFilling))).includes(true)) {

@@ -6,6 +6,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { MeridianClient } from "../client/client.web.ts";
+import { DIRECT, fetchLocal } from "../client/direct-connections.node.ts";
 import type { PurgeRequest, Receipt } from "../client/messages.ts";
 import type { Cluster } from "../local/cluster.node.ts";
 
@@ -15,7 +16,8 @@ const WAIT_SECONDS = 60;
 
 type RegionReceipt = Receipt["regions"][number];
 
-const clientOf = ({ control, token }: Cluster): MeridianClient => new MeridianClient({ api: control, token });
+const clientOf = ({ control, token }: Cluster): MeridianClient =>
+  new MeridianClient({ api: control, token, ...DIRECT });
 
 /**
  * Purges, and waits until all regions but the `lost` ones have applied it. Rejects if too few are left to accept it.
@@ -56,9 +58,10 @@ export async function catchUp(
   if (witness === undefined) return;
   // A region gets each hub's purges in order, so checking the newest 100 is enough.
   const url = `http://127.0.0.1:${cluster.region(witness.region).options.ports.control}/v1/purges?limit=100`;
-  const response = await fetch(url, { headers: { authorization: `Bearer ${cluster.token}` } });
-  if (!response.ok) throw new Error(`Region ${witness.region} does not list its purges: ${await response.text()}`);
-  const { purges } = (await response.json()) as { readonly purges: readonly Receipt[] };
+  const response = await fetchLocal(url, { headers: { authorization: `Bearer ${cluster.token}` } });
+  if (response.status >= 300)
+    throw new Error(`Region ${witness.region} does not list its purges: ${await response.text()}`);
+  const { purges } = JSON.parse(await response.text()) as { readonly purges: readonly Receipt[] };
   const isDone = ({ region, state, reason }: RegionReceipt): boolean =>
     region !== returning || (state !== "pending" && reason === undefined);
   for (const { id, regions } of purges) if (!regions.every(isDone)) await awaitRegions(cluster, id, isDone);

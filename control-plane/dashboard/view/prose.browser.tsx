@@ -11,13 +11,10 @@ const CODE = /(`[^`]*`|(?<=[\s(])docs\/(?:guide|reference)\/[\w-]+\.md(?:#[\w-]+
 export const prose = (text: string): readonly ComponentChild[] =>
   text.split(CODE).map((part, index) => (index % 2 === 1 ? code(part) : part));
 
-/**
- * Renders a command, or a path in the manual. Paths get the prefix `node_modules/meridian/`, the package's usual
- * location.
- */
+/** Renders a command, or a path in the manual. */
 function code(part: string): ComponentChild {
   if (part.startsWith("`")) return quoted(part.slice(1, -1));
-  return <code key={part} title={`In a clone: ${part}`}>{`node_modules/meridian/${part}`}</code>;
+  return [<code key={part}>{part}</code>, " of your clone or of node_modules/meridian"];
 }
 
 function quoted(text: string): ComponentChild {

@@ -7,6 +7,7 @@ import { mkdir, realpath, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { getWorkerRegistry, resolveDevRegistryPath } from "miniflare";
 import { BINDING_SERVER_HEADER, type Chain, type Outcome } from "../../../config/runtime/testing/test-run.ts";
+import { fetchLocal } from "../../client/direct-connections.node.ts";
 import { HOST, leadingTo, Runtime, type RuntimeOptions, type RuntimeWorker, type Wiring } from "../runtime.node.ts";
 import { Repetition, type RuntimeLine, screenText } from "../supervision/runtime-lines.ts";
 
@@ -27,8 +28,8 @@ export class BindingServer extends Runtime<BindingServerOptions> {
   /** Runs a test's chain of method calls on a binding, such as `DB.prepare(...).all()`. */
   async follow(chain: Chain): Promise<Outcome> {
     const headers = { [BINDING_SERVER_HEADER]: encodeURIComponent(JSON.stringify({ key: this.options.key })) };
-    const init = { method: "POST", headers, body: JSON.stringify(chain) };
-    return (await (await fetch(`http://${HOST}:${this.options.ports.server}/`, init)).json()) as Outcome;
+    const init = { method: "POST", headers, body: JSON.stringify(chain) } as const;
+    return JSON.parse(await (await fetchLocal(`http://${HOST}:${this.options.ports.server}/`, init)).text()) as Outcome;
   }
 
   protected async prepare(): Promise<RuntimeWorker> {

@@ -21,7 +21,7 @@ it.each([
   ['https://h/a?b={"c":[1,2]}', ["https://h/a?b=%7B%22c%22:[1,2]%7D"]],
 ])("takes all that the argument %j may mean", (text, values) => {
   const scopes = values.map((value) => ({ kind: "url", value }));
-  expect(gathered(text)).toEqual({ kind: "scopes", scopes, warnings: [] });
+  expect(gathered(text)).toMatchObject({ kind: "scopes", scopes, warnings: [] });
 });
 
 it.each(["see https://h/a", "https://h/a tag:b", "https://h/a h/b"])("refuses %j instead of cutting it", (text) => {

@@ -137,7 +137,9 @@ describe("limits:", () => {
 
   test("a list that is too long is refused at the first line beyond the limit", () => {
     const lines = Array.from({ length: LIST_LIMITS.listItems + 10 }, (_, index) => `tag:t${index}`);
-    expect(refused(lines.join("\n"))).toMatch(/^line 100001 .*at most 100000 items; split it$/);
+    expect(refused(lines.join("\n"))).toMatch(
+      /^line 100001 .*at most 100000 items; split it, or purge a prefix or a tag$/,
+    );
   }, 60_000);
 
   test("a table's further columns do not count towards that limit, and its last row is judged like its first", () => {
@@ -197,5 +199,19 @@ describe("each cell of a list is taken, quoted or named in a refusal:", () => {
     });
     await fc.assert(property, { seed: 202, numRuns: 300 });
     expect(Math.min(seen.list, seen.invalid)).toBeGreaterThan(30);
+  });
+});
+
+describe("only the beginning of a list beyond the limit is read:", () => {
+  const urls = Array.from({ length: 115_000 }, (_, index) => `${H}/${index}`);
+
+  // Each list ends with an error, which a reader of the whole list would name.
+  test.each([
+    ["lines", `${urls.join("\n")}\nwrong`],
+    ["JSON", `{"results":[${urls.map((url) => `{"url":"${url}"}`)},wrong]}`],
+  ])("%s", (_, text) => expect(refused(text)).toMatch(/^line \d+.*at most 100000 items[^\n]*$/));
+
+  test("a long list of few URLs is read whole", () => {
+    expect(read(`${`${H}/a\n`.repeat(115_000)}${H}/b`)).toEqual(["/a", "/b"]);
   });
 });

@@ -144,7 +144,7 @@ describe("a field for tags", () => {
     ["tea, hats,shoes,", ["tea", "hats", "shoes"]],
     ['["tea", "#1"]', ["tea", "#1"]],
     ['"#1"', ["#1", '"#1"']],
-    ["host:h.test\nurl:a", ["host:h.test", "url:a"]],
+    ['"host:h.test"\n"/a"', ["host:h.test", '"host:h.test"', "/a", '"/a"']],
   ])("reads %j as tags, and as nothing wider", (text, tags) => {
     expect(read(text, { usual: "tag" })).toEqual(tags.map((tag) => `tag ${tag}`));
   });
@@ -163,4 +163,29 @@ describe("a field for tags", () => {
   ])("refuses %j", (text) => {
     expect(refused(text, { usual: "tag" })).toMatch(/^line 1 /);
   });
+});
+
+describe("an item that can name no page refuses its list:", () => {
+  test.each([
+    [`https://${H}/a`, "twice"],
+    [`${H}${H}/a`, "twice"],
+    [`prefix:http://${H}/a`, "twice"],
+    ["/reset/…", "masked"],
+    [`${H}/a?token=…`, "masked"],
+    [`tag:a;${H}/tea`, "several items"],
+    [`prefix:${H}/ products`, "unclear"],
+  ])("%s", (text, why) => expect(refused(`${H}/first\n${text}`)).toMatch(new RegExp(`^line 2 .*${why}`)));
+
+  test.each([`${H}/a`, "/a", "tag:a"])("%s among tags", (text) => {
+    expect(refused(`tea\n${text}`, { usual: "tag" })).toMatch(/^line 2 .*only tags/);
+  });
+});
+
+test.each([`/go?to=${H}/a`, "/web/2020/https://other.test/a"])("%s has another URL, and is a page", (path) => {
+  expect(read(H + path)[0]).toBe(path);
+});
+
+test("a comma in a query belongs to its URL in a prefetch", () => {
+  const paths = ["/a?fields=id,name", "/b?auto=format,compress"];
+  expect(read(paths.map((path) => H + path).join("\n"), PREFETCH)).toEqual(paths);
 });
