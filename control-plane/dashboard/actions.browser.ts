@@ -2,7 +2,7 @@
 // questions.ts. It is then done or refused, or its result is unknown; a refresh follows, which shows the present state.
 
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
-import { fieldsOf, sendAllowed } from "../client/list-batches.ts";
+import { fieldsOf, sendAllowed } from "../api/list-batches.ts";
 import { failedRefill } from "../client/refill-result.ts";
 import type { PageControls } from "./controls.ts";
 import { listsOf } from "./form-lists.ts";

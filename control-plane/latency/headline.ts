@@ -1,16 +1,17 @@
 // The headline of a latency report, in the terminal and on its page: how long a visitor waits, with and without
-// Meridian. It compares the `first` series with the origin, because a page is a visit's first request. The `warm`
-// series is the best case, and is used only if there is no `first`. Every place that is slower with Meridian is named,
-// because a median would hide it. For page views, it compares `warm`: a later visitor.
+// Meridian. A visit's first request pays for TCP and TLS on both sides, and its later pages on neither. Both use the
+// `first` series, because a page follows a pause. The `warm` series stands in if there is no `first`, and for page views.
+// Every place that is slower with Meridian is named, because a median would hide it.
 
 import { millis } from "../../config/runtime/units.ts";
 import { type LatencyReport, type PlaceReport, timesOf } from "./report.ts";
-import { formatMillis, middleOf } from "./text.ts";
+import { formatMillis, median, middleOf } from "./text.ts";
 
-const SUBJECTS = { first: "A visit's first request", warm: "A repeated request" } as const;
-type ComparedKind = keyof typeof SUBJECTS;
+type ComparedKind = "first" | "warm" | "direct";
+/** A place's time for one kind of series; undefined if it is unknown. */
+type TimeOf = (place: PlaceReport, kind: ComparedKind) => number | undefined;
 
-const formatTime = (time: number): string => `${formatMillis(millis(time))} ms`;
+const formatTime = (time: number): string => formatMillis(millis(time));
 
 /** The report's result in sentences; none if no request of the compared series succeeded. */
 export function headlineOf(report: LatencyReport): string[] {
@@ -19,27 +20,49 @@ export function headlineOf(report: LatencyReport): string[] {
   const compared = measured.filter(({ series }) => timesOf(series.direct));
   // The medians with and without Meridian must cover the same places, so those with both times are preferred.
   const places = compared.length > 0 ? compared : measured;
-  const [wait, direct, warm, cold] = ([kind, "direct", "warm", "cold"] as const).map((one) =>
-    middleOf({ ...report, places }, one),
-  );
-  if (wait === undefined) return [];
+  if (places.length === 0) return [];
 
-  const against = direct === undefined ? "" : `, against ${formatTime(direct)} without Meridian`;
-  const subject = report.page ? "A later visitor's page view" : SUBJECTS[kind];
-  const sentences = [`${subject} takes ${formatTime(wait)}${against}.`];
-  if (report.page && cold !== undefined) sentences.push(`A region's first visitor waits ${formatTime(cold)}.`);
-  if (kind === "first" && warm !== undefined) sentences.push(`Later requests take ${formatTime(warm)} each.`);
+  const later: TimeOf = ({ series }, one) => timesOf(series[one])?.p50;
+  const opening: TimeOf = (place, one) => (later(place, one) ?? Number.NaN) + handshakesOf(report, place, one);
+  const rows: [subject: string, requests: string, timeOf: TimeOf][] = report.page
+    ? [["A later visitor's page view", "page views", later]]
+    : [[kind === "first" ? "A later page" : "A repeated request", "later pages", later]];
+  const sides: ComparedKind[] = compared.length > 0 ? [kind, "direct"] : [kind];
+  if (!report.page && places.every((place) => sides.every((side) => Number.isFinite(opening(place, side)))))
+    rows.unshift(["A visit's first request, with TCP and TLS,", "first requests", opening]);
+
+  const sentences = rows.map(([subject, , timeOf]) => {
+    const [wait, direct] = sides.map((side) =>
+      formatTime(median(places.flatMap((place) => timeOf(place, side) ?? [])) ?? 0),
+    );
+    return `${subject} takes ${wait} ms${direct === undefined ? "" : `, against ${direct} ms without Meridian`}.`;
+  });
+  const [warm, cold] = (["warm", "cold"] as const).map((one) => middleOf({ ...report, places }, one));
+  if (report.page && cold !== undefined) sentences.push(`A region's first visitor waits ${formatTime(cold)} ms.`);
+  if (kind === "first" && warm !== undefined) sentences.push(`A page's files take ${formatTime(warm)} ms each.`);
   if (places.length > 1) sentences.push("Each time is the median over the places.");
-  const slower = compared.flatMap((place) => lossOf(place, kind) ?? []);
-  if (slower.length > 0) sentences.push(`Slower with Meridian: ${slower.join(", ")}.`);
+  for (const [, requests, timeOf] of rows) {
+    const slower = compared.flatMap((place) => {
+      const [wait, direct] = sides.map((side) => formatTime(timeOf(place, side) ?? 0));
+      return Number(wait) > Number(direct)
+        ? `${place.name} (${wait} against ${direct} ms, ${whySlower(place, kind)})`
+        : [];
+    });
+    if (slower.length > 0) sentences.push(`Slower with Meridian: ${requests} in ${slower.join(", ")}.`);
+  }
   return sentences;
 }
 
-/**
- * Formats a place that is slower with Meridian: `Brazil (128 against 112 ms)`. Undefined unless the rounded times show
- * that.
- */
-function lossOf({ name, series }: PlaceReport, kind: ComparedKind): string | undefined {
-  const [wait, direct] = [series[kind], series.direct].map((one) => formatMillis(timesOf(one)?.p50));
-  return Number(wait) > Number(direct) ? `${name} (${wait} against ${direct} ms)` : undefined;
+/** The time of TCP and TLS on one side. NaN if it is unknown, or if only one side has TLS. */
+function handshakesOf(report: LatencyReport, { series }: PlaceReport, kind: ComparedKind): number {
+  const { url, directUrl = url, clients } = report;
+  const phases = kind === "direct" ? report.newDirectConnection : report.newConnection;
+  const isComparable = clients === "here" && new URL(url).protocol === new URL(directUrl).protocol;
+  return series[kind]?.handshakesP50 ?? (isComparable && phases ? (phases.tcp ?? 0) + (phases.tls ?? 0) : Number.NaN);
+}
+
+function whySlower({ series, region }: PlaceReport, kind: ComparedKind): string {
+  const { edge = 0, confirmed = 0, region: fromRegion = 0 } = series[kind]?.hitsFrom ?? {};
+  if (confirmed + fromRegion > edge) return `because each goes to the region ${region}`;
+  return edge > 0 ? "because the origin is as near as the edge" : "because misses take a detour";
 }

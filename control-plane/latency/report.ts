@@ -32,6 +32,8 @@ export interface Series {
   readonly slowestFile?: { readonly path: string; readonly p50: Millis };
   /** The median time until the whole body has arrived; absent if no body was read whole. */
   readonly timeToLastByteP50?: Millis;
+  /** The median time of TCP and TLS from this place, which no other time includes. Emulated in the local run. */
+  readonly handshakesP50?: Millis;
   /**
    * Every counted time, in the order of the responses, so that a later run can be compared with this one.
    */
@@ -98,6 +100,8 @@ export interface LatencyReport {
   readonly machineBusy: number;
   /** The phases of a new connection from this machine to `url`. Absent if the first attempt got no response. */
   readonly newConnection?: ConnectionPhases;
+  /** The same for `directUrl`. */
+  readonly newDirectConnection?: ConnectionPhases;
   /**
    * `placed`: each probe named its place; `here`: all came from this machine's own address; `globalping`: they came
    * from Globalping's probes in other countries.

@@ -62,6 +62,7 @@ interface LatencyCounters {
   /** The times to first byte or of page views, in the order of the responses. */
   readonly times: Millis[];
   readonly lastByte: Millis[];
+  readonly handshakes: Millis[];
   readonly timings: Map<string, Millis[]>;
   readonly errorKinds: Map<string, number>;
   readonly outcomes: Map<string, number>;
@@ -97,6 +98,7 @@ export class Collector {
     const { observation } = result;
     counters.times.push(rounded(result.timeToFirstByte));
     if (result.timeToLastByte !== undefined) counters.lastByte.push(rounded(result.timeToLastByte));
+    if (observation.handshakes !== undefined) counters.handshakes.push(rounded(millis(observation.handshakes)));
     countResponse(counters, observation);
     for (const [tier, milliseconds] of Object.entries(observation.timings)) {
       const times = counters.timings.getOrInsertComputed(tier, () => []);
@@ -134,6 +136,7 @@ export class Collector {
       errors: 0,
       times: [],
       lastByte: [],
+      handshakes: [],
       timings: new Map(),
       errorKinds: new Map(),
       outcomes: new Map(),
@@ -153,7 +156,7 @@ function countResponse(counters: LatencyCounters, { outcome, status, region }: O
   if (region !== undefined) increment(counters.regions, region);
 }
 
-function seriesOf({ times, lastByte, files, ...counters }: LatencyCounters): Series {
+function seriesOf({ times, lastByte, handshakes, files, ...counters }: LatencyCounters): Series {
   const medians = [...(files ?? [])].map(([path, ofFile]) => ({ path, p50: medianOf(ofFile) }));
   const [slowestFile] = medians.sort((a, b) => b.p50 - a.p50);
   return {
@@ -163,6 +166,7 @@ function seriesOf({ times, lastByte, files, ...counters }: LatencyCounters): Ser
     ...(times.length === 0 ? {} : { [files ? "pageView" : "timeToFirstByte"]: distribution(times) }),
     ...(slowestFile && { slowestFile }),
     ...(lastByte.length === 0 ? {} : { timeToLastByteP50: medianOf(lastByte) }),
+    ...(handshakes.length > 0 && { handshakesP50: medianOf(handshakes) }),
     times,
     outcomes: Object.fromEntries(ranked(counters.outcomes)),
     ...(counters.hitsFrom && { hitsFrom: { ...counters.hitsFrom } }),

@@ -1,6 +1,6 @@
 // Combines the results of a long purge list's batches. The combined state is that of the least advanced receipt.
 
-import { fieldsOf, type ScopeFields } from "../client/list-batches.ts";
+import { fieldsOf, type ScopeFields } from "../api/list-batches.ts";
 import type { ApiDryRun, ApiReceipt } from "./send-purge.node.ts";
 
 /** The combined result of a purge's batches, as `--json` prints it. */

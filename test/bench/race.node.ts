@@ -1,7 +1,7 @@
 // `npm run bench -- race`: whole pages through the local run, through tiers of real nginx, and without a CDN. Distances are
 // emulated. The first phase begins with empty caches, as after a build. Further visits then fill the caches, and the
 // second phase is warm. All get the same visits during the same minutes, so all meet the same load.
-// The main figure is a view's time by its trips, because the clock also counts two cores' work for all data centres.
+// The main figure is a view's time by the clock, which has every wait, and two cores' work for all data centres.
 // An error status or a wrong body fails the run. If a contestant does not cache what it should, no table is printed.
 
 import { availableParallelism, loadavg } from "node:os";
@@ -15,6 +15,7 @@ import { generatedVisits, listOf, PAGES } from "./pages/generated-site.ts";
 import { load, uncached, view } from "./race/browser.node.ts";
 import type { Contestant } from "./race/contestants.node.ts";
 import { LINE_UPS, type LineUp } from "./race/line-ups.node.ts";
+import { publish } from "./race/published.node.ts";
 import { type Played, printPhase } from "./race/tables.node.ts";
 
 const HELP = `Usage: npm run bench -- race [options]
@@ -24,6 +25,7 @@ const HELP = `Usage: npm run bench -- race [options]
   --seed N        selects the visits (1)
   --settings A,B  one race for each (static). With a file server: static, for what init writes and for the guide's
                   recipe. With an origin that gives TTLs: default, or fast for sameForAll with warmRegions
+  --write         puts the static site's tables into the README and the page of measurements
   --checkout DIR  runs another checkout's Meridian
   --port N        the first port that the local run tries`;
 
@@ -42,15 +44,24 @@ function lineUpNamed(name: string): () => LineUp | Promise<LineUp> {
   return lineUp;
 }
 
-const { nginx, visits, fill, seed, races, placement } = readOptions(HELP, () => {
+const { nginx, visits, fill, seed, races, placement, writes } = readOptions(HELP, () => {
   const text = { type: "string" } as const;
   const { values } = parseArgs({
-    options: { visits: text, fill: text, seed: text, settings: text, checkout: text, port: text },
+    options: {
+      visits: text,
+      fill: text,
+      seed: text,
+      settings: text,
+      checkout: text,
+      port: text,
+      write: { type: "boolean" },
+    },
   });
   const { visits = "120", fill = "400", seed = "1", settings = "static", checkout, port } = values;
   if (NGINX === undefined) throw new Error("This benchmark needs nginx.");
   return {
     nginx: NGINX,
+    writes: values.write,
     visits: wholeNumber("visits", visits, 2),
     fill: wholeNumber("fill", fill, 0),
     seed: wholeNumber("seed", seed, 0),
@@ -112,6 +123,7 @@ async function race({ description, layout, entrants }: LineUp): Promise<void> {
       if (missed.length > 0) throw new Error(`The race is void: ${name} does not cache ${missed.join(", ")}.`);
     }
     for (const [title, results] of phases) if (printPhase(title, results) > 0) process.exitCode = 1;
+    if (writes && !process.exitCode) publish(...phases.values());
     console.log(`After the first phase, the machine's load was ${machineLoad} on ${availableParallelism()} cores.`);
   } finally {
     await Promise.all([...cdns.values()].map((cdn) => cdn.stop()));

@@ -117,6 +117,7 @@ interface Isolate {
 }
 
 export class WholeSite {
+  readonly usage = new Usage();
   readonly time = new VirtualTime();
   readonly platform: Platform;
   /** The requests that have reached servers outside. */
@@ -143,7 +144,7 @@ export class WholeSite {
     this.#options = options;
     this.platform = new Platform({
       time: this.time,
-      usage: new Usage(),
+      usage: this.usage,
       chances: new Chances(seed),
       start: script,
       config: {

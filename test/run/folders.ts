@@ -84,6 +84,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   "control-plane/meter/": [
     "deployed/headline",
     "deployed/waits",
+    "deployed/brief-warming",
     "deployed/miss-causes",
     ...scenarios("control-plane top-cookies idle evictions"),
     "cost/current",

@@ -22,7 +22,7 @@ export const RETIRED_WORDS: readonly RetiredWord[] = [
     // Settings, forms, JSON and log lines have fields. Probes, rows, records and a slot's report store headers as `fields`.
     rightIn: `config/deployment/origin-reach config/runtime/http/zstd-frames config/schema/schema-errors config/schema/telemetry-schema
       control-plane/api/observe/caches-schema control-plane/api/observe/stats control-plane/api/purges/purge-body
-      control-plane/api/schemas control-plane/cli/commands/purge control-plane/dashboard/ control-plane/deploy/checks/
+      control-plane/api/list-batches control-plane/api/schemas control-plane/cli/commands/purge control-plane/dashboard/ control-plane/deploy/checks/
       control-plane/doctor/site/shared-tokens control-plane/latency/probes/globalping control-plane/lists/
       control-plane/meter/origin-health control-plane/operations/batch-results control-plane/purge/scope
       edge/advice/form-token edge/observe/log-entry test/manual/settings-page test/sites/app.node

@@ -37,6 +37,7 @@ export const NOT_WARMED = [
   "status",
   "no-file",
   "short-lived",
+  "not-brief",
   "served-stale",
   "large",
   "selected",

@@ -4,6 +4,7 @@
 
 import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
+import { MEASURING_AGENT, ROUND_TRIP_HEADER } from "../../../config/runtime/metrics/measuring-agent.ts";
 import type { Millis } from "../../../config/runtime/units.ts";
 import { DelayStream } from "../link/delay-stream.node.ts";
 import { endToEnd } from "./end-to-end-headers.ts";
@@ -40,7 +41,9 @@ export function begin(response: ServerResponse, from: ResponseSource, head: Resp
   const headers = lengthLast(endToEnd(head.headers, named < 0 ? undefined : head.headers[named + 1], []));
   // A reason phrase has no meaning (RFC 9112 section 4), so one that is not plain text is dropped.
   const message = /^[\t\x20-\x7e]+$/.test(head.message ?? "") ? head.message : "";
-  response.writeHead(head.status, message, headers);
+  const measured =
+    response.req.headers["user-agent"] === MEASURING_AGENT ? [ROUND_TRIP_HEADER, `${from.roundTrip}`] : [];
+  response.writeHead(head.status, message, [...measured, ...headers]);
   // Send the head together with an available body, but do not wait for a late one.
   setTimeout(() => response.writableEnded || response.destroyed || response.flushHeaders(), from.roundTrip);
   return wayBack(response, from);

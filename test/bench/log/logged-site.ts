@@ -16,6 +16,9 @@ export const PAGE_STALE_SECONDS = 3_600;
 
 /** No cache may store this page. A log does not show which of its own pages are private. */
 export const PRIVATE_PAGE = "/a-private-page";
+/** Another private page, which is requested with a session's cookie. */
+export const MEMBERS_PAGE = `${PRIVATE_PAGE}/of-a-member`;
+export const isPrivate = ({ target }: RequestLine): boolean => target.startsWith(PRIVATE_PAGE);
 
 const VALIDATORS = { etag: '"1"', "last-modified": "Mon, 01 Jan 2024 00:00:00 GMT" } as const;
 const isCampaign = anyOf(CAMPAIGN_PARAMETERS);
@@ -52,6 +55,7 @@ export function headersOf(request: Logged): BrowserHeaders {
   return {
     ...(isBrowser(request) ? ofBrowser : { accept: "*/*", ...(isRobot(request) && { "accept-encoding": "gzip" }) }),
     ...(agent && agent !== "-" && { "user-agent": agent }),
+    ...(target === MEMBERS_PAGE && { cookie: "sessionid=a-member" }),
     ...(status === 304 && { "if-none-match": VALIDATORS.etag, "if-modified-since": VALIDATORS["last-modified"] }),
     ...(status === 206 && bytes > 0 && { range: `bytes=0-${Math.min(bytes, MAX_BODY_BYTES) - 1}` }),
   };
@@ -124,7 +128,7 @@ export class LoggedSite {
   /** The seconds for which a cache may keep the response; undefined if it may not store it. */
   lifetimeOf(request: RequestLine): number | undefined {
     const { status } = this.#resources.get(resourceOf(request)) ?? MISSING;
-    if (!isRead(request) || request.target === PRIVATE_PAGE || (status !== 200 && status !== 301)) return undefined;
+    if (!isRead(request) || isPrivate(request) || (status !== 200 && status !== 301)) return undefined;
     return status === 200 && !isPage(request) ? this.#fileTtlSeconds : this.#ttlSeconds;
   }
 
@@ -145,7 +149,7 @@ export class LoggedSite {
       "content-type": MEDIA_TYPES[kind],
       ...(status >= 300 && status < 400 && { location: "/moved" }),
       ...(lifetime !== undefined && { "cache-control": `max-age=${lifetime}` }),
-      ...(request.target === PRIVATE_PAGE && { "cache-control": "private, no-store" }),
+      ...(isPrivate(request) && { "cache-control": "private, no-store" }),
       ...(hasValidators && { ...VALIDATORS, ...(kind !== "page" && { "accept-ranges": "bytes" }) }),
     };
     if (hasValidators && requestHeaders["if-none-match"]?.includes(VALIDATORS.etag))

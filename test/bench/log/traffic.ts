@@ -5,7 +5,7 @@
 import { Chances } from "../../sim/chance.ts";
 import type { Logged } from "./access-log.node.ts";
 import type { Audience } from "./audience.node.ts";
-import { isBrowser, isPage, isRead, LoggedSite, PRIVATE_PAGE } from "./logged-site.ts";
+import { isBrowser, isPage, isRead, LoggedSite, MEMBERS_PAGE, PRIVATE_PAGE } from "./logged-site.ts";
 
 const VISIT_PAUSE_MILLIS = 120_000;
 /** A file belongs to a page view if it follows the view's last request this soon. */
@@ -18,7 +18,7 @@ const ADDED_AFTER_MILLIS = 20_000;
 export const FILE_TTL_SECONDS = 86_400;
 
 /** The kinds of request, in the order of the table. "POST" includes all methods but GET and HEAD. */
-export const KINDS = ["first page", "later page", "file", "uncacheable page", "POST"] as const;
+export const KINDS = ["first page", "later page", "file", "uncacheable page", "member's page", "POST"] as const;
 export type Kind = (typeof KINDS)[number];
 
 /** A request, and the files that the browser requests once it has the response. */
@@ -104,7 +104,7 @@ function visitsOf(requests: readonly Logged[]): Visit[] {
   return visits;
 }
 
-/** Of eight visits that begin with a page, two get a private page, one posts to that page, and one to another URL. */
+/** Of eight visits that begin with a page, two get a private page, two a member's, and two post: to that page, or another. */
 function addedTo(visits: readonly Visit[]): Map<Visit, Logged> {
   const added = new Map<Visit, Logged>();
   const browsing = visits.filter(([first]) => isBrowser(first) && isRead(first) && isPage(first));
@@ -112,6 +112,7 @@ function addedTo(visits: readonly Visit[]): Map<Visit, Logged> {
     const [first] = visit;
     const later = { ...first, at: first.at + ADDED_AFTER_MILLIS, status: 200, bytes: 1_000 };
     if (index % 4 === 0) added.set(visit, { ...later, method: "GET", target: PRIVATE_PAGE });
+    if (index % 4 === 1) added.set(visit, { ...later, method: "GET", target: MEMBERS_PAGE });
     if (index % 8 === 2) added.set(visit, { ...later, method: "POST", target: "/a-form" });
     if (index % 8 === 6) added.set(visit, { ...later, method: "POST" });
   }
@@ -139,5 +140,6 @@ function groupsOf(visit: Visit, site: LoggedSite): Pick<Step, "kind" | "request"
 function kindOf(request: Logged, site: LoggedSite, ofCacheablePage: Kind): Kind {
   if (!isRead(request)) return "POST";
   if (!isPage(request)) return "file";
+  if (request.target === MEMBERS_PAGE) return "member's page";
   return site.lifetimeOf(request) === undefined ? "uncacheable page" : ofCacheablePage;
 }

@@ -74,7 +74,7 @@ function assumptionsOf(options: WaitOptions, visits: number): string {
 - The origin is at ${origin.at} and takes ${origin.pageMillis} ms for a page. Files live for a day at least. Meridian has five regions and ${configured}.
 - Visitors are ${audience.description}. Visits, by address and agent: ${visits}${density}.
 - A visit opens one connection, and is ${LAST_MILE_MILLIS} ms from its data centre. Robots and the log's first fifth only warm the caches.
-- Of the visits that begin with a page, a quarter get a private page added, and a quarter a POST.
+- Of the visits that begin with a page, a quarter get a private page added, a quarter a member's page, and a quarter a POST.
 - The ordinary CDN has a cache in each data centre and one beside the origin. Neither CDN evicts, or takes time to compute or to read a cache.
 - An isolate ends after ${idleSeconds} idle seconds (an edge's after ${IDLE_SECONDS.edge}), and a new one takes ${startMillis} ms to start.`;
 }

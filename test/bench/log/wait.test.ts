@@ -6,7 +6,7 @@ import { Chances } from "../../sim/chance.ts";
 import type { Logged } from "./access-log.node.ts";
 import { type Audience, byAddresses, mostlyNear } from "./audience.node.ts";
 import type { Waits } from "./browsers.node.ts";
-import { PRIVATE_PAGE } from "./logged-site.ts";
+import { isPrivate } from "./logged-site.ts";
 import { type Options, optionsOf } from "./options.node.ts";
 import { tripBetween } from "./places.ts";
 import { type Traffic, trafficOf } from "./traffic.ts";
@@ -25,7 +25,7 @@ const get = (second: number, client: string, target = "/", rest: Partial<Logged>
 });
 const traffic = (log: readonly Logged[], denser = 1): Traffic =>
   trafficOf(log, { ttlSeconds: 60, audience: BY_NAME, denser });
-const loggedSteps = ({ steps }: Traffic) => steps.filter(({ request }) => request.target !== PRIVATE_PAGE);
+const loggedSteps = ({ steps }: Traffic) => steps.filter(({ request }) => !isPrivate(request));
 const inOrder = (log: readonly Logged[], { ofRequest }: Waits) => log.map((request) => ofRequest.get(request));
 const waitOptions = async (...args: string[]) => ((await optionsOf(["file", ...args])) as Options).wait as WaitOptions;
 
@@ -52,9 +52,10 @@ test("denser traffic moves visits together, and keeps the pauses within each", (
   expect(loggedSteps(traffic(log, 60)).map(({ at }) => at / 1_000)).toEqual([0, 10, 30, 40]);
 });
 
-test("a quarter of the visits get a private page, and a quarter a POST", () => {
+test("a quarter of the visits get a private page, a quarter a member's page, and a quarter a POST", () => {
   const { steps } = traffic(Array.from({ length: 8 }, (_, visit) => get(visit, `FRA${visit}`)));
-  expect(steps.slice(8).map(({ kind }) => kind)).toEqual(["uncacheable page", "POST", "uncacheable page", "POST"]);
+  const added = ["uncacheable page", "member's page", "POST"];
+  expect(steps.slice(8).map(({ kind }) => kind)).toEqual([...added, ...added]);
 });
 
 test.each([

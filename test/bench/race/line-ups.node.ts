@@ -1,5 +1,5 @@
 // Who races on which site. The static site's routes come from the real `init` and from the guide.
-// Invariant: nginx gets the recipe's levers: the TTLs that Meridian's own code derives from it, and its prefetch.
+// Invariant: nginx gets the levers of the row that it races: the TTLs that Meridian's own code derives, and the prefetch.
 
 import type { Placement } from "../local-run.node.ts";
 import { afterInit } from "../pages/after-init.node.ts";
@@ -11,9 +11,11 @@ import {
   startMeridian,
   startNginxTiers,
   startWithoutCdn,
+  type Ttls,
   threeTiers,
   twoTiers,
 } from "./contestants.node.ts";
+import { ROWS } from "./published.node.ts";
 import { APPLICATION, FILE_SERVER, type OriginKind } from "./site.node.ts";
 
 /** What the contestants need to start. */
@@ -66,28 +68,29 @@ async function staticSite(): Promise<LineUp> {
   const kind = SITE_KINDS.static;
   const plain = await afterInit({ kind, flags: [] });
   const recipe = await afterInit({ kind, flags: ["--cache-pages", "--cache-longer"], edit: withStaticRecipe });
-  const secondsOf = (target: string): number => recipe.site.lifetimeOf({ method: "GET", target }) ?? 0;
-  const ttls = { pageSeconds: secondsOf("/posts/0"), fileSeconds: secondsOf("/static/0.css") };
-  const tiers: Entrant = {
+  const ttlsOf = ({ site }: typeof plain): Ttls => {
+    const secondsOf = (target: string): number => Math.round(site.lifetimeOf({ method: "GET", target }) ?? 0);
+    const [pageSeconds, scriptSeconds] = [secondsOf("/posts/0"), secondsOf("/static/0.css")];
+    return { pageSeconds, scriptSeconds, pictureSeconds: secondsOf("/static/0.png") };
+  };
+  const tiers = (ttls: Ttls): Entrant => ({
     start: ({ nginx, colos }) => startNginxTiers(FILE_SERVER, nginx, threeTiers, colos, ttls),
     shouldCache: everything,
-  };
+  });
+  const meridian = ({ routes }: typeof plain): Entrant => ({
+    start: ({ placement }) => startMeridian(FILE_SERVER, "door", routes, placement),
+    shouldCache: everything,
+  });
   return {
-    description: `A static site. The recipe and nginx cache pages for ${ttls.pageSeconds} s, and files for ${ttls.fileSeconds} s.`,
+    description: `A static site. The defaults' TTLs: ${JSON.stringify(ttlsOf(plain))}. The recipe's: ${JSON.stringify(ttlsOf(recipe))}.`,
     layout: kind,
     entrants: {
-      "no CDN": withoutCdn(FILE_SERVER),
-      "init without a yes": {
-        start: ({ placement }) => startMeridian(FILE_SERVER, "door", plain.routes, placement),
-        shouldCache: (target) => plain.site.lifetimeOf({ method: "GET", target }) !== undefined,
-      },
-      "the recipe": {
-        start: ({ placement }) => startMeridian(FILE_SERVER, "door", recipe.routes, placement),
-        shouldCache: everything,
-        prefetches: true,
-      },
-      "nginx, three tiers": tiers,
-      "nginx with the prefetch": { ...tiers, prefetches: true },
+      [ROWS.none]: withoutCdn(FILE_SERVER),
+      [ROWS.defaults]: meridian(plain),
+      [ROWS.nginx]: tiers(ttlsOf(plain)),
+      [ROWS.nginxExpired]: tiers({ ...ttlsOf(plain), servesExpired: true }),
+      [ROWS.recipe]: { ...meridian(recipe), prefetches: true },
+      [ROWS.nginxRecipe]: { ...tiers(ttlsOf(recipe)), prefetches: true },
     },
   };
 }

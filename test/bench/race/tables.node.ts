@@ -13,7 +13,7 @@ export interface Played {
 }
 
 /** The mean, the median and the p95. */
-function figuresOf({ counted }: Played, time: "tripMillis" | "clockMillis"): number[] {
+export function figuresOf({ counted }: Played, time: "tripMillis" | "clockMillis"): number[] {
   const times = counted.map((view) => view[time]).sort((one, other) => one - other);
   return [times.reduce((sum, one) => sum + one, 0) / times.length, quantile(times, 0.5), quantile(times, 0.95)];
 }
@@ -25,7 +25,7 @@ function rowOf(played: Played) {
   const responders = played.counted.flatMap((view) => view.responders);
   const shares = RESPONDERS.map((tier) => (100 * responders.filter((one) => one === tier).length) / responders.length);
   return {
-    "by trips": rounded(figuresOf(played, "tripMillis")),
+    "trips alone": rounded(figuresOf(played, "tripMillis")),
     "processor ms a request": Object.entries(played.cpuMicros)
       .map(([program, micros]) => `${program} ${(micros / 1_000 / verdicts.length).toFixed(1)}`)
       .join(", "),
@@ -41,11 +41,11 @@ function rowOf(played: Played) {
 export function printPhase(title: string, results: ReadonlyMap<string, Played>): number {
   const table = (row: (played: Played) => object): void =>
     console.table(Object.fromEntries([...results].map(([name, played]) => [name, row(played)])));
-  const compared = (played: Played): number[] => [...figuresOf(played, "tripMillis"), played.origin.requests];
+  const compared = (played: Played): number[] => [...figuresOf(played, "clockMillis"), played.origin.requests];
   const rivals = [...results].filter(([name]) => name.startsWith("nginx"));
   console.log(`\n${title}:`);
   table(rowOf);
-  console.log("Ratios by trips, as mean / median / p95 / origin requests:");
+  console.log("Ratios by the clock, as mean / median / p95 / origin requests:");
   table((played) => {
     const ratiosTo = (rival: Played): string[] =>
       compared(rival).map((theirs, at) => (theirs === 0 ? "-" : ((compared(played)[at] ?? 0) / theirs).toFixed(2)));

@@ -8,11 +8,11 @@ const at = (hour) => new Date(Date.UTC(2026, 11, 1, hour)).toISOString();
 const REGIONS = ["weur", "enam"];
 
 /** Each region has one request in each of twelve hours. The older it is, the slower. */
-async function search(query, limit, isAnswered = () => true) {
+async function search(query, limit, responds = () => true) {
   let calls = 0;
   const call = async ({ region, until = at(12), groupBy }) => {
     calls += 1;
-    if (!isAnswered(region, until)) return undefined;
+    if (!responds(region, until)) return undefined;
     const [regions, end] = [region ? [region] : REGIONS, new Date(until).getUTCHours()];
     const rows = regions.flatMap(() => [1, 2, 3].map((back) => ({ at: at(end - back), tookMillis: 12 - end + back })));
     const valuesOf = (row) => (groupBy === "minute" ? { minute: row.at } : { path: "/" });

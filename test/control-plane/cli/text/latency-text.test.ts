@@ -16,7 +16,7 @@ test("the table says where hits were served, and the summary names both times", 
   const text = latencyText(report, processTerminal());
   expect(text).toMatch(/warm.* edge 29, region 1/);
   expect(text).toMatch(/first.* confirmed 30/);
-  expect(text).toContain("A visit's first request takes 115 ms.\nLater requests take 4.0 ms each");
+  expect(text).toContain("A later page takes 115 ms.\nA page's files take 4.0 ms each");
 });
 
 test("a saved run without first requests is compared by the series that it has", () => {

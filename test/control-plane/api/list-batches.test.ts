@@ -1,7 +1,7 @@
 // What a purge of a list says about its sites, and which readings a limited token leaves out.
 
 import { expect, test } from "vitest";
-import { sendAllowed, sitesNote } from "../../../control-plane/client/list-batches.ts";
+import { sendAllowed, sitesNote } from "../../../control-plane/api/list-batches.ts";
 import { readList } from "../../../control-plane/lists/read-list.ts";
 
 const scopesOf = (...lines) => readList(lines.join("\n")).scopes;
