@@ -39,7 +39,7 @@ export interface PrefetchQuery {
   readonly route?: string | undefined;
 }
 
-/** What the control API sends to a region's refiller (edge/serve/refiller.worker.ts). */
+/** What the control API sends to a region's refiller (edge/tools/refiller.worker.ts). */
 export interface RefillOrder {
   readonly v: 1;
   readonly queries: readonly PrefetchQuery[];

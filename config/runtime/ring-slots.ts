@@ -1,7 +1,7 @@
 // A cache key hashes to a *slot*, and weighted rendezvous hashing decides which shard of a region owns that slot. Every
 // shard gets a score from slot and shard alone, and the lowest score owns the slot. Thaler and Ravishankar 1998
 // (rendezvous); the weighted score is -ln(u)/weight, which is lowest with probability weight/sum. The ring
-// (edge/ring/ring.ts) routes keys by these scores, and the command line and the dashboard count them (ring-shares.ts).
+// (edge/hashing/ring.ts) routes keys by these scores, and the command line and the dashboard count them (ring-shares.ts).
 
 import type { RegionId } from "./geo/regions.ts";
 import { hash32, mix32 } from "./hash.ts";

@@ -9,8 +9,8 @@ import { after, now } from "../../config/runtime/time/timers.worker.ts";
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { shieldRegions } from "../../config/schema/shields.ts";
+import { ringOf } from "../hashing/ring.ts";
 import { EDGE_LIMITS } from "../limits.ts";
-import { ringOf } from "../ring/ring.ts";
 import { giveTurn, type TurnGiven, type TurnRequest } from "./turns.ts";
 import type { RoomOwner } from "./waiting-room.ts";
 

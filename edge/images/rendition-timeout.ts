@@ -4,8 +4,8 @@
 
 import type { After } from "../../config/runtime/time/timers.ts";
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
-import { Cancellation, waitFor } from "../body/in-flight.ts";
 import { discard } from "../body/source.ts";
+import { Cancellation, waitFor } from "../coalescing/in-flight.ts";
 import type { TierResponse } from "../tier/tier.ts";
 import { IMAGE_LIMITS } from "./limits.ts";
 

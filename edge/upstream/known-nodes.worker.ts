@@ -1,7 +1,7 @@
 // This isolate's knowledge of other nodes: their health, rings and load. Its edge and all its shards share it, so only
 // one request has to wait two seconds to find out that a region is silent.
 
-import { KnownRings } from "../ring/known-rings.ts";
+import { KnownRings } from "../hashing/known-rings.ts";
 import { RegionHealth } from "../route/region-health.ts";
 import { SheddingByNode } from "./shedding.ts";
 

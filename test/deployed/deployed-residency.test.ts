@@ -9,7 +9,7 @@ import { storeGuardsLikeEarlierHubs } from "./reconfigured-site.node.ts";
 import { DATA_CENTRES, SlowSite } from "./slow-site.node.ts";
 
 storeGuardsLikeEarlierHubs();
-const start = await scriptOf(undefined, `export { matchOfRegions } from "./edge/serve/regions-deployment.worker.ts";`);
+const start = await scriptOf(undefined, `export { matchOfRegions } from "./edge/tools/regions-deployment.worker.ts";`);
 
 const OPEN = [{ name: "all", origin: "site" }];
 const RESIDENT = [{ name: "all", origin: "site", residency: ["weur"] }];

@@ -30,8 +30,8 @@ interface ForControl {
 const [startScript, startApi] = await Promise.all([
   scriptOf<ForControl>(
     undefined,
-    `export { explain } from "./edge/serve/explain/explain.worker.ts";
-     export { prefetchUrl, purgedUrls } from "./edge/serve/prefetch.worker.ts";`,
+    `export { explain } from "./edge/tools/explain/explain.worker.ts";
+     export { prefetchUrl, purgedUrls } from "./edge/tools/prefetch.worker.ts";`,
   ),
   controlScript(),
 ]);

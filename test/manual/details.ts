@@ -68,7 +68,7 @@ export class Tracer {
   details(): this {
     this.property("detail", (object, path) => {
       const kind = kindOf(object);
-      const isError = propertyOf(object, "code") !== undefined || /^edge\/serve\/(?:prefetch|refiller)/.test(path);
+      const isError = propertyOf(object, "code") !== undefined || /^edge\/tools\/(?:prefetch|refiller)/.test(path);
       return !isError && (kind === undefined || OUTCOMES.includes(kind));
     });
     for (const { text } of this.#files)

@@ -125,7 +125,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "deployed/large-region",
     "sites/react-router",
   ],
-  "edge/coalescing/": [...scenarios("abandoned sharing one-cdn deploys"), "sim/exhaustive"],
+  "edge/crowds/": [...scenarios("abandoned sharing one-cdn deploys"), "sim/exhaustive"],
   "edge/copies/": [...scenarios("complete long-lease"), "platform/store", "sim/exhaustive"],
   "edge/http/": [
     ...scenarios("conformance differential"),
@@ -166,7 +166,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "deployed/strangers",
     ...sites("graphql nginx-limits nginx-real-ip sveltekit"),
   ],
-  "edge/ring/": ["scenario/region-shards", "platform/hot-keys"],
+  "edge/hashing/": ["scenario/region-shards", "platform/hot-keys"],
   "edge/route/": scenarios("places guides residency"),
   "edge/segments/": ["scenario/large-objects", "platform/downloads", "deployed/round-trips"],
   "edge/serve/": [
@@ -177,7 +177,7 @@ export const TESTS_OF_FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "deployed/applied-password",
     "sites/socket-io",
   ],
-  "edge/serve/explain/": [...scenarios("one-cdn local/tools-by-place"), "deployed/applied-commands"],
+  "edge/tools/": [...scenarios("one-cdn local/tools-by-place"), "deployed/applied-commands"],
   "edge/serve/self-check/": scenarios("self-check"),
   "edge/shard/": [
     ...scenarios("compression deploys sharing"),

@@ -6,7 +6,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
-import { buildRing } from "../../edge/ring/ring.ts";
+import { buildRing } from "../../edge/hashing/ring.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
 
 const PAGES = Array.from({ length: 1_000 }, (_, number) => `/pages/${number}`);

@@ -14,8 +14,8 @@ import { DOOR_REQUEST_HEAD_BYTES } from "../../control-plane/local/door/door.nod
 import { LOCAL_LIMITS } from "../../control-plane/local/limits.ts";
 import { PURGE_LIMITS } from "../../control-plane/purge/limits.ts";
 import { PURGE_RECORDS } from "../../control-plane/purge/room.ts";
-import { SLOT_LAPSES_MILLIS } from "../../edge/coalescing/waiting-list.ts";
 import { CHANGED_UNSTORED_MILLIS } from "../../edge/copies/edge-cache.ts";
+import { SLOT_LAPSES_MILLIS } from "../../edge/crowds/waiting-list.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../edge/limits.ts";
 import { REQUEST_HEADER_BYTES } from "../../edge/request/admit.ts";
 import { VERY_SLOW_FROM_MILLIS } from "../../edge/route/region-health.ts";

@@ -10,16 +10,16 @@ describe("references", () => {
     expect(deadReferences(filePaths())(readTree(".ts", ".tsx", ".mjs", ".md"))).toEqual([]);
   });
 
-  const dead = deadReferences(["edge/ring/ring.ts", "README.md"]);
+  const dead = deadReferences(["edge/hashing/ring.ts", "README.md"]);
   test.each([
-    ["a comment", "edge/a.ts", "// The ring is in ring.ts and edge/ring/ring.ts.", 0],
+    ["a comment", "edge/a.ts", "// The ring is in ring.ts and edge/hashing/ring.ts.", 0],
     ["a comment that names a file that is gone", "edge/a.ts", "// See ring/owner.ts.", 1],
     ["code, which the compiler checks", "edge/a.ts", 'import "./gone.ts";', 0],
     ["a comment that cites a document from elsewhere", "edge/a.ts", "// DESIGN section 4 says why.", 1],
     [
       "a document",
       "README.md",
-      "`edge/ring/ring.ts`, [ring](edge/ring) and [here](#what-it-is)\n\n## What it is?\n",
+      "`edge/hashing/ring.ts`, [ring](edge/hashing) and [here](#what-it-is)\n\n## What it is?\n",
       0,
     ],
     ["a document with a dead link", "README.md", "[ring](edge/rings/README.md)", 1],

@@ -4,7 +4,7 @@
 
 import { TokenBucket } from "../../../config/runtime/time/token-bucket.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
-import type { OtherShards } from "../../ring/own-ring.ts";
+import type { OtherShards } from "../../hashing/own-ring.ts";
 import { withoutContent } from "../../sharing/outline.ts";
 import type { ResponseOutline } from "../../tier/wire.ts";
 import type { ShardRequest } from "../request/shard-request.ts";

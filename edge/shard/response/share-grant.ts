@@ -1,4 +1,4 @@
-// Allows an edge to pass a response on to the equal requests that wait at that edge (coalescing/likeness.ts). If 1,000
+// Allows an edge to pass a response on to the equal requests that wait at that edge (crowds/likeness.ts). If 1,000
 // guests request /news at one edge, the shard sees one request, and marks the hit or shared fill as valid for all of
 // them. The edge still checks each visitor's cookies. A client's own response never gets this permission.
 

@@ -31,7 +31,7 @@ export const plainScript = await scriptOf();
 /** Slower to start, so only the stories that need it use it. */
 export const fullScript = await scriptOf<MoreExports>(
   undefined,
-  `export { prefetchUrl } from "./edge/serve/prefetch.worker.ts";
+  `export { prefetchUrl } from "./edge/tools/prefetch.worker.ts";
    export { forOwnCode } from "./edge/own-code/for-own-code.worker.ts";
    export { inFrontOf } from "./edge/own-code/own-worker.worker.ts";`,
 );

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
-import { Cancellation } from "../../../edge/body/in-flight.ts";
+import { Cancellation } from "../../../edge/coalescing/in-flight.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { ABANDONED_AFTER_MILLIS } from "../../../edge/shard/fetch/flights.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";

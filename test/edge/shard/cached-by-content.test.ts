@@ -4,9 +4,9 @@
 import { expect, test } from "vitest";
 import { MiB, millis } from "../../../config/runtime/units.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
+import type { OtherShards } from "../../../edge/hashing/own-ring.ts";
+import { OwnRing } from "../../../edge/hashing/own-ring.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
-import type { OtherShards } from "../../../edge/ring/own-ring.ts";
-import { OwnRing } from "../../../edge/ring/own-ring.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
 import type { KeyedContent, RequestContext } from "../../../edge/tier/wire.ts";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";

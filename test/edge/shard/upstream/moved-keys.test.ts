@@ -4,8 +4,8 @@
 import { expect, test } from "vitest";
 import type { Scope } from "../../../../control-plane/purge/event.ts";
 import type { RegionRing } from "../../../../control-plane/purge/wire.ts";
-import type { OtherShards } from "../../../../edge/ring/own-ring.ts";
-import { OwnRing } from "../../../../edge/ring/own-ring.ts";
+import type { OtherShards } from "../../../../edge/hashing/own-ring.ts";
+import { OwnRing } from "../../../../edge/hashing/own-ring.ts";
 import { SEGMENT_BYTES } from "../../../../edge/segments/segments.ts";
 import type { ShardReply, TierRequest, TierResponse } from "../../../../edge/tier/tier.ts";
 import type { RequestContext } from "../../../../edge/tier/wire.ts";

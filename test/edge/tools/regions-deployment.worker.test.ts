@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { Environment } from "../../../config/rpc/environment.worker.ts";
 import { deploymentOf } from "../../../config/rpc/node-info.worker.ts";
 import { compiledText } from "../../../config/version/compiled.ts";
-import { matchOfRegions } from "../../../edge/serve/regions-deployment.worker.ts";
+import { matchOfRegions } from "../../../edge/tools/regions-deployment.worker.ts";
 
 const MERIDIAN_CONFIG = compiledText({
   origins: { site: { url: "https://site.test" }, blog: { url: "https://blog.test" } },

@@ -13,7 +13,7 @@ import {
   type RefillOrder,
 } from "../../config/runtime/prefetch.ts";
 import { after, now } from "../../config/runtime/time/timers.worker.ts";
-import { WorkerPorts } from "./ports.worker.ts";
+import { WorkerPorts } from "../serve/ports.worker.ts";
 import { prefetchUrl } from "./prefetch.worker.ts";
 
 /** Responds to a `RefillOrder` with a result for each query, or null for a query that has no result in time. */

@@ -3,8 +3,8 @@
 import { expect, test } from "vitest";
 import { routeSchema } from "../../../../config/schema/schema.ts";
 import type { Admitted } from "../../../../edge/request/admit.ts";
-import { edgeTier } from "../../../../edge/serve/explain/edge-tier.ts";
 import type { Inspection } from "../../../../edge/shard/inspect.ts";
+import { edgeTier } from "../../../../edge/tools/explain/edge-tier.ts";
 
 const on = (settings: object = {}, handling: Admitted["handling"] = "lookup") => ({
   handling,

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
-import { InFlight, waitFor } from "../../../edge/body/in-flight.ts";
+import { InFlight, waitFor } from "../../../edge/coalescing/in-flight.ts";
 
 interface Work {
   readonly name: string;

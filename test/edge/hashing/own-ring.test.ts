@@ -3,9 +3,9 @@
 import { describe, expect, test } from "vitest";
 import { validate } from "../../../config/schema/validate.ts";
 import type { RegionRing } from "../../../control-plane/purge/wire.ts";
-import { KnownRings } from "../../../edge/ring/known-rings.ts";
-import { OwnRing } from "../../../edge/ring/own-ring.ts";
-import { buildRing } from "../../../edge/ring/ring.ts";
+import { KnownRings } from "../../../edge/hashing/known-rings.ts";
+import { OwnRing } from "../../../edge/hashing/own-ring.ts";
+import { buildRing } from "../../../edge/hashing/ring.ts";
 
 const checked = validate({
   origins: { shop: { url: "http://origin.test" } },

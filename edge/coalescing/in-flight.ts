@@ -12,12 +12,12 @@
 // This file knows nothing of HTTP. A shard, which is one of a region's cache servers, has three such tables: for cache
 // misses (edge/shard/fetch/flights.ts), for the parts of large files (edge/shard/segments/segment-owner.ts), and for
 // bodies that are being compressed (edge/shard/upstream/negotiation.ts). Equal requests also wait for each other
-// before they reach a shard, in the Worker that took them (edge/coalescing/crowds.ts).
+// before they reach a shard, in the Worker that took them (edge/crowds/crowds.ts).
 
 import type { After } from "../../config/runtime/time/timers.ts";
 import type { Millis } from "../../config/runtime/units.ts";
 import type { CancelSignal } from "../../origin/ports.ts";
-import { flightMemory } from "./flight-memory.ts";
+import { flightMemory } from "../body/flight-memory.ts";
 
 export class InFlight<Key, Work extends object> {
   readonly #max: number;

@@ -5,7 +5,7 @@ import { epochMillis } from "../../../../config/runtime/units.ts";
 import type { BeforePorts } from "../../../../edge/action/before.ts";
 import { RateTable } from "../../../../edge/action/rate-limit.ts";
 import { HeadersList } from "../../../../edge/http/headers-list.ts";
-import { countingNobody, edgeResponse } from "../../../../edge/serve/explain/edge-response.ts";
+import { countingNobody, edgeResponse } from "../../../../edge/tools/explain/edge-response.ts";
 
 test("a refusal is explained by its code and detail, and a redirect by its target", () => {
   const refusal = { kind: "refused", status: 403, code: "country-denied", title: "", detail: "No.", proxyError: "" };

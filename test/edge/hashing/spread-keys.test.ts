@@ -2,9 +2,9 @@
 
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
+import { buildRing } from "../../../edge/hashing/ring.ts";
+import { SpreadKeys } from "../../../edge/hashing/spread-keys.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
-import { buildRing } from "../../../edge/ring/ring.ts";
-import { SpreadKeys } from "../../../edge/ring/spread-keys.ts";
 import { HotKeys } from "../../../edge/shard/request/hot-keys.ts";
 import { Chance } from "../../sim/chance.ts";
 

@@ -2,8 +2,8 @@
 
 import { expect, test } from "vitest";
 import type { StoredVariant } from "../../../../config/runtime/explain/explanation-schema.ts";
-import { nextResponse } from "../../../../edge/serve/explain/next-response.ts";
 import type { Inspection, Lookup } from "../../../../edge/shard/inspect.ts";
+import { nextResponse } from "../../../../edge/tools/explain/next-response.ts";
 
 const VARIANT: StoredVariant = {
   tiers: ["disk"],

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { hash32 } from "../../../config/runtime/hash.ts";
 import { keyShares, movedShare } from "../../../config/runtime/ring-shares.ts";
-import { buildRing } from "../../../edge/ring/ring.ts";
+import { buildRing } from "../../../edge/hashing/ring.ts";
 
 /** One key for each of the 65,536 slots, so that the comparison is exact. */
 const bySlot = new Map<number, string>();

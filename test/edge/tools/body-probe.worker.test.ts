@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import type { Node } from "../../../config/rpc/ports.worker.ts";
 import type { After } from "../../../config/runtime/time/timers.ts";
-import { probeBodies, respondWithBody } from "../../../edge/serve/body-probe.worker.ts";
+import { probeBodies, respondWithBody } from "../../../edge/tools/body-probe.worker.ts";
 
 const atOnce: After = (_delay, act) => {
   queueMicrotask(act);

@@ -5,16 +5,16 @@ import { LIMITS } from "../../../config/limits.ts";
 import type { After } from "../../../config/runtime/time/timers.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
-import { Cancellation } from "../../../edge/body/in-flight.ts";
-import { FOLLOWER_BYTES, LEFT_BY_FOLLOWERS_BYTES } from "../../../edge/coalescing/crowds.ts";
+import { Cancellation } from "../../../edge/coalescing/in-flight.ts";
+import { FOLLOWER_BYTES, LEFT_BY_FOLLOWERS_BYTES } from "../../../edge/crowds/crowds.ts";
 import {
   ARRIVING_BODY_MILLIS,
   LEADERS_OF_OWN,
   LEADS_WITHOUT_CLIENT_MILLIS,
   STREAM_KEEPS_SLOT_MILLIS,
   UNREFUSED_FOLLOWERS,
-} from "../../../edge/coalescing/leader.ts";
-import { CALLED_TOGETHER, SLOT_LAPSES_MILLIS } from "../../../edge/coalescing/waiting-list.ts";
+} from "../../../edge/crowds/leader.ts";
+import { CALLED_TOGETHER, SLOT_LAPSES_MILLIS } from "../../../edge/crowds/waiting-list.ts";
 import { EDGE_LIMITS, SHARD_LIMITS } from "../../../edge/limits.ts";
 import { ABANDONED_AFTER_MILLIS } from "../../../edge/shard/fetch/flights.ts";
 import { navigationHeaders, withCookie } from "../../fixtures/browser-headers.ts";

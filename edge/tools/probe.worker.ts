@@ -36,10 +36,10 @@ import { originSender } from "../../origin/transport/fetch.worker.ts";
 import { FetcherClient } from "../../origin/transport/fetcher.worker.ts";
 import { ownFetchMark, RETURNED_HEADER, withKnownHost } from "../../origin/transport/own-host.worker.ts";
 import { resolveOrigin } from "../../origin/transport/resolve-origin.ts";
+import { WorkerPorts } from "../serve/ports.worker.ts";
 import { CHECK_HEADERS } from "../upstream/fetch-from-origin.worker.ts";
 import { probeBodies, respondWithBody } from "./body-probe.worker.ts";
 import { probeClock } from "./clock-probe.worker.ts";
-import { WorkerPorts } from "./ports.worker.ts";
 
 /**
  * The longest chain of nested Durable Object calls that `meridian doctor` tries. `PROBE_OBJECTS` objects take turns, so

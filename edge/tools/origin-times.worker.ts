@@ -14,7 +14,7 @@ import { originBinding } from "../../config/schema/origin-binding.ts";
 import { isServerOf, shieldedOrigins } from "../../config/schema/places.ts";
 import type { Config } from "../../config/schema/schema.ts";
 import { shieldRegions } from "../../config/schema/shields.ts";
-import { WorkerPorts } from "./ports.worker.ts";
+import { WorkerPorts } from "../serve/ports.worker.ts";
 import { type ProbeTarget, timeFrom } from "./probe.worker.ts";
 
 /**

@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { REGION_IDS } from "../../../config/runtime/geo/regions.ts";
 import { weightsOf } from "../../../config/schema/places.ts";
 import { regionSchema } from "../../../config/schema/schema.ts";
-import { buildRing, type Ring } from "../../../edge/ring/ring.ts";
+import { buildRing, type Ring } from "../../../edge/hashing/ring.ts";
 
 const KEYS = Array.from({ length: 20_000 }, (_, index) => `https://shop.example/p/${index}`);
 
