@@ -51,7 +51,7 @@ test("in an outage, a browser gets its own script or the error", async () => {
   expect([await get(chrome(130)), await get(OLD_SAFARI)]).toEqual(["modern", "error"]);
 });
 
-test("a shield says that User-Agent selected a response which it does not store, as shards of 0.27 need", async () => {
+test("a shield says that User-Agent selected a response which it does not store", async () => {
   const { cdn, origin, costOf } = site();
   await costOf([chrome(130), chrome(130)]);
   await cdn.pass(601_000);
