@@ -22,7 +22,8 @@ import { isSentByRoute, unlistedIn } from "../request/withheld.ts";
 import { fillFor, withoutGuestCookies } from "../sharing/guest-cookies.ts";
 import { wholeStatus } from "../sharing/outline.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
-import { doubtedTraits, objectionTo, shareabilityOf } from "../sharing/suitability.ts";
+import { shareabilityOf } from "../sharing/shareability.ts";
+import { doubtedTraits, objectionTo } from "../sharing/suitability.ts";
 import { visitorOf } from "../sharing/visitor.ts";
 import { requestOf, responseOf, variesByAgent } from "./miss.ts";
 

@@ -113,6 +113,7 @@ export function collapsed({ response }: SharedResponse, { arrivedAt }: AdmittedR
     // A hit stays a hit, and an error an error. Only one request has caused the fill.
     answered: { outcome: outcome === "miss" || outcome === "revalidated" ? "collapsed" : outcome, by },
     cacheStatus: [...meta.cacheStatus, COLLAPSED_AT_EDGE],
+    isCollapsedAtEdge: true,
     validFor: meta.validFor === undefined ? undefined : millis(meta.validFor - (requestAt - response.requestAt)),
     timings,
   };

@@ -2,11 +2,11 @@
 // end. On Cloudflare it would reach the origin without the cache and its access rules. Locally it would return to the
 // same handler without end. Calls for other hosts, and for Cloudflare's own features, stay as they are.
 
+import { type Fetch, isMeridiansOwn } from "./pooled-fetch.worker.ts";
+
 /** The Fetch Standard's limit. */
 const MAX_REDIRECTS = 20;
 const REDIRECTS = [301, 302, 303, 307, 308];
-
-type Fetch = (input: RequestInfo | URL, init?: RequestInit) => Promise<Response>;
 
 /** The context of the visitor's request that the team's `fetch` handler is serving. */
 export interface Site {
@@ -18,24 +18,35 @@ export interface Site {
 
 /** A replacement for the global `fetch`. `siteNow` returns undefined outside the team's `fetch` handler. */
 export function withOwnSite(native: Fetch, siteNow: () => Site | undefined): Fetch {
-  const send = async (site: Site, request: Request, redirects: number, init?: RequestInit): Promise<Response> => {
-    const response = await site.throughMeridian(request);
-    const next = request.redirect === "follow" ? redirected(request, response, request.body && init?.body) : undefined;
-    if (next === undefined) return response;
-    await response.body?.cancel();
-    if (redirects === MAX_REDIRECTS) throw new TypeError(`Too many redirects: ${request.url}`);
-    return isFor(site, next) ? send(site, next, redirects + 1, init) : native(next);
-  };
   return (input, init) => {
     const site = siteNow();
-    // `encodeResponseBody: "manual"` marks Meridian's own fetches, as of a further segment while the team's code reads
-    // a body. Leave those alone.
-    if (site === undefined || init?.encodeResponseBody === "manual" || !isFor(site, input, init))
-      return native(input, init);
-    return (async () => send(site, new Request(input, init), 0, init))();
+    // Meridian may fetch a further segment while the team's code reads a body.
+    if (site === undefined || isMeridiansOwn(init) || !isFor(site, input, init)) return native(input, init);
+    return fetchFromSite(site, native, input, init);
   };
 }
 
+/** Follows redirects as `fetch` does, through Meridian for as long as they stay on the site. */
+async function fetchFromSite(
+  site: Site,
+  native: Fetch,
+  input: RequestInfo | URL,
+  init?: RequestInit,
+): Promise<Response> {
+  let request = new Request(input, init);
+  for (let redirects = 0; ; redirects += 1) {
+    const response = await site.throughMeridian(request);
+    if (request.redirect !== "follow") return response;
+    const next = redirected(request, response, init?.body);
+    if (next === undefined) return response;
+    await response.body?.cancel();
+    if (redirects === MAX_REDIRECTS) throw new TypeError(`Too many redirects: ${request.url}`);
+    if (!isFor(site, next)) return native(next);
+    request = next;
+  }
+}
+
+/** Whether a request is for the visitor's host, and needs none of Cloudflare's own features. */
 function isFor(site: Site, input: RequestInfo | URL, init?: RequestInit): boolean {
   const url = URL.parse(input instanceof Request ? input.url : `${input}`);
   if (url === null || url.host !== new URL(site.url).host) return false;
@@ -43,19 +54,21 @@ function isFor(site: Site, input: RequestInfo | URL, init?: RequestInit): boolea
   return !(site.isDeployed && (cf.image || cf.resolveOverride || url.pathname.startsWith("/cdn-cgi/")));
 }
 
-/** The request that follows a redirect (Fetch Standard, "HTTP-redirect fetch"). Undefined for any other response. */
-function redirected(request: Request, { status, headers }: Response, body: RequestInit["body"]): Request | undefined {
+/**
+ * The request that follows a redirect (Fetch Standard, "HTTP-redirect fetch"). Undefined for any other response.
+ * The request's own body has been read, so only the body that the caller has `given` can be sent again.
+ */
+function redirected(request: Request, { status, headers }: Response, given: RequestInit["body"]): Request | undefined {
   const location = headers.get("location");
   if (location === null || !REDIRECTS.includes(status)) return undefined;
   const url = new URL(location, request.url);
   const becomesGet = status === 303 ? request.method !== "HEAD" : status < 303 && request.method === "POST";
-  if (!becomesGet && request.body !== null && (body ?? undefined) === undefined)
+  const needsBody = !becomesGet && request.body !== null;
+  const body = needsBody ? (given ?? null) : null;
+  if (needsBody && body === null)
     throw new TypeError(`${request.url} redirects a request whose body is a stream: use redirect: "manual"`);
-  const next = new Request(url, {
-    headers: request.headers,
-    signal: request.signal,
-    ...(!becomesGet && { method: request.method, body: body ?? null }),
-  });
+  const method = becomesGet ? "GET" : request.method;
+  const next = new Request(url, { method, body, headers: request.headers, signal: request.signal });
   if (becomesGet) for (const name of ["content-length", "content-type"]) next.headers.delete(name);
   if (url.origin !== new URL(request.url).origin) next.headers.delete("authorization");
   return next;

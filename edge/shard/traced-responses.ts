@@ -5,6 +5,7 @@
 import type { TracedResponse } from "../../config/runtime/metrics/traced-response.ts";
 import { ownCopy } from "../../config/runtime/own-copy.ts";
 import { type EpochMillis, toSeconds } from "../../config/runtime/units.ts";
+import type { Outcome } from "../http/cache-status.ts";
 import { ageAt } from "../http/stored-response.ts";
 import { causeOf, staleCauseOf } from "../observe/cause.ts";
 import type { TierRequest, TierResponse } from "../tier/tier.ts";
@@ -18,16 +19,18 @@ export const TRACED_CHARACTERS = 512;
 export const TRACED_HITS = 128;
 const TRACED_OTHERS = 256;
 
+type Remembered = TracedResponse & { readonly outcomes: readonly Outcome[] };
+
 export class TracedResponses {
   /** Hits have a list of their own, because they would displace the others, which say more. */
-  readonly #hits: TracedResponse[] = [];
-  readonly #others: TracedResponse[] = [];
+  readonly #hits: Remembered[] = [];
+  readonly #others: Remembered[] = [];
 
   record({ context, method }: TierRequest, { status, meta }: TierResponse, now: EpochMillis): void {
     // After a referral, the edge records the response that its client gets.
     if (meta.referred !== undefined) return;
     const { requestId, tier, route, url, content } = context;
-    const { answered, cacheStatus, timings, bornAt } = meta;
+    const { answered, cacheStatus, outcomes = [], timings, bornAt } = meta;
     const [list, max] = answered.outcome === "hit" ? [this.#hits, TRACED_HITS] : [this.#others, TRACED_OTHERS];
     list.push({
       requestId,
@@ -40,6 +43,7 @@ export class TracedResponses {
       outcome: answered.outcome,
       by: answered.by,
       cacheStatus,
+      outcomes,
       timings,
       ageSeconds: bornAt === undefined ? undefined : Math.floor(toSeconds(ageAt(now, bornAt))),
     });
@@ -50,12 +54,12 @@ export class TracedResponses {
   find(requestId: string): TracedResponse[] {
     const found = [...this.#hits, ...this.#others].filter((response) => response.requestId === requestId);
     // Few responses are ever looked up, so their causes are computed only here.
-    return found.map((response) => {
+    return found.map(({ outcomes, ...response }) => {
       const { url, cacheStatus } = response;
-      const cause = causeOf(response, cacheStatus, { hasQuery: () => url.includes("?"), isTooLarge: false });
+      const cause = causeOf(response, outcomes, { hasQuery: () => url.includes("?"), isTooLarge: false });
       return {
         ...response,
-        cause: cause ?? staleCauseOf(response.outcome, cacheStatus),
+        cause: cause ?? staleCauseOf(response.outcome, outcomes),
         cacheStatus: cacheStatus.map(short),
       };
     });

@@ -1,7 +1,8 @@
-// The causes of misses, from the members of Cache-Status.
+// The causes of misses, from the outcomes of the tiers.
 
 import { expect, test } from "vitest";
 import { causeOf } from "../../../edge/observe/cause.ts";
+import { outcomesOf } from "./recorded.ts";
 
 test.each([
   ["a hit", "hit", "shard", "meridian-shard;hit;ttl=9", undefined],
@@ -24,7 +25,7 @@ test.each([
   ["a stored URL's scout", "miss", "origin", "meridian-shard;fwd=vary-miss;detail=scout", "scout"],
   ["a new URL", "miss", "origin", "meridian-shard;fwd=uri-miss;stored", "new"],
 ] as const)("the cause of %s is found", (_, outcome, by, member, cause) => {
-  expect(causeOf({ outcome, by }, [member], { hasQuery: () => false, isTooLarge: false })).toBe(cause);
+  expect(causeOf({ outcome, by }, outcomesOf([member]), { hasQuery: () => false, isTooLarge: false })).toBe(cause);
 });
 
 test("if the shield got no response, the cause is the shield's", () => {
@@ -33,14 +34,18 @@ test("if the shield got no response, the cause is the shield's", () => {
     "meridian-shard;fwd=uri-miss;fwd-status=502;detail=shield-error",
   ];
   const info = { hasQuery: () => false, isTooLarge: false };
-  expect(causeOf({ outcome: "miss", by: "none" }, members, info)).toBe("origin-dns-error");
+  expect(causeOf({ outcome: "miss", by: "none" }, outcomesOf(members), info)).toBe("origin-dns-error");
 });
 
 test("a new URL with a query, and one whose response is too large, have causes of their own", () => {
   const cause = (hasQuery: boolean, isTooLarge: boolean) =>
-    causeOf({ outcome: "miss", by: "origin" }, ["meridian-shard;fwd=uri-miss;stored"], {
+    causeOf({ outcome: "miss", by: "origin" }, outcomesOf(["meridian-shard;fwd=uri-miss;stored"]), {
       hasQuery: () => hasQuery,
       isTooLarge,
     });
   expect([cause(true, false), cause(false, true)]).toEqual(["query", "too-large"]);
+});
+
+test("a miss at a shard of 0.28, which reports no outcome, is still counted", () => {
+  expect(causeOf({ outcome: "miss", by: "origin" }, [], { hasQuery: () => false, isTooLarge: false })).toBe("other");
 });

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { cacheStatusMember, type Outcome } from "../../../edge/http/cache-status.ts";
+import type { Outcome } from "../../../edge/http/cache-status.ts";
 import type { RecordedResponse } from "../../../edge/observe/record.ts";
 import { exportRequest, spansOf } from "../../../edge/observe/spans.ts";
 import { spanId, type TraceContext } from "../../../edge/request/trace.ts";
@@ -109,8 +109,8 @@ test.each([
 
 /** The origin's span of a request that its client got 200 for, after the shield has reported this. */
 function originSpan(outcome: Outcome): Span[] {
-  const cacheStatus = [cacheStatusMember("meridian-shield", outcome), "meridian-shard;fwd=stale;fwd-status=200"];
-  return read(traceOf(given({ cacheStatus, timings: { origin: 1 } as object }))).slice(-1);
+  const outcomes = [outcome, { kind: "forwarded", reason: "stale", status: 200, stored: false }];
+  return read(traceOf(given({ outcomes, timings: { origin: 1 } as object }))).slice(-1);
 }
 const FORWARDED = { kind: "forwarded", reason: "uri-miss", stored: false } as const;
 

@@ -6,6 +6,7 @@ import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { TRACED_CHARACTERS, TRACED_HITS, TracedResponses } from "../../../edge/shard/traced-responses.ts";
 import type { TierRequest, TierResponse } from "../../../edge/tier/tier.ts";
 import type { Answered, RequestContext } from "../../../edge/tier/wire.ts";
+import { outcomesOf } from "../observe/recorded.ts";
 
 const NOW = epochMillis(1_800_000_000_000);
 
@@ -39,6 +40,7 @@ function record(
       v: 1,
       answered: { outcome, by: outcome === "hit" ? "shard" : "origin" },
       cacheStatus: [member],
+      outcomes: outcomesOf([member]),
       timings: { shard: millis(2) },
       bornAt: epochMillis(NOW - 5_000),
     },
