@@ -78,6 +78,13 @@ test("slow POSTs under residency pass no fetcher, and delay no guest", async () 
   expect(took).toBeLessThan(200);
 });
 
+test("a write's wait for a connection does not use up the origin's timeout", async () => {
+  const pageAt = (_path, { method }) => (method === "POST" ? { takes: 3_000, cacheControl: "private" } : {});
+  const { site } = await siteOf({ pageAt, route: { residency: ["enam"] }, origin: { headerTimeoutSeconds: 10 } });
+  const posts = await site.until(site.visits(30, 10, () => ({ path: "/checkout", method: "POST" })));
+  expect(posts.filter(({ status }) => status !== 200)).toEqual([]);
+});
+
 /** The longest wait of a near and a far checkout under residency, beside ten slow requests. */
 async function checkoutBeside(method, url, mutant) {
   const pageAt = (path) => (path.startsWith("/report") ? { takes: 20_000, cacheControl: "private" } : {});
