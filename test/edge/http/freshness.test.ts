@@ -68,7 +68,7 @@ describe("assetSeconds", () => {
     { ...SCRIPT, etag: '"a"' },
     { ...SCRIPT, ...DATED, etag: 'W/"a"' },
     { ...DATED, "content-type": "text/css", etag: '"a"' },
-    { ...DATED, "content-type": "text/css" },
+    { "last-modified": dateIn(-3_000), "content-type": "text/css" },
     { ...HOSTED, ...DIGEST },
   ])("applies to a file with %j, in every encoding", (headers) => {
     const encoded = Object.fromEntries(headersInEncoding(identityHeaders(headersOf(headers)), "br"));
@@ -85,6 +85,7 @@ describe("assetSeconds", () => {
     ["an invoice with only a date", { ...SCRIPT, ...DATED, "content-type": "application/pdf" }],
     ["a download with a date and Expires", { ...DATED, "content-type": "application/pdf", expires: "0" }],
     ["a file that was written for its request", { ...ON_DISK, "last-modified": dateIn(-1) }],
+    ["a webcam's picture with only a recent date", { "content-type": "image/jpeg", "last-modified": dateIn(-30) }],
     ["a page", { ...ON_DISK, ...HTML }],
     ["JSON", { ...ON_DISK, "content-type": "application/json" }],
     ["a playlist", { ...ON_DISK, "content-type": "application/vnd.apple.mpegurl" }],
