@@ -62,7 +62,7 @@ export const linesOfErrors = (errors: BatchErrors, batch: readonly Listed[]): st
 
 type Refusal = { readonly code?: string | undefined; readonly errors?: BatchErrors | undefined };
 
-/** Sends a batch. If a limited token is refused only less likely readings, such as `/news%23top`, those are left out. */
+/** Sends a batch. If a limited token is refused only longer readings, such as `/news%23top`, those are left out. */
 export async function sendAllowed<Result>(
   batch: readonly Listed[],
   send: (batch: readonly Listed[]) => Promise<Result>,
@@ -71,12 +71,18 @@ export async function sendAllowed<Result>(
   const result = await send(batch);
   const { code, errors = [] } = refusalIn(result) ?? {};
   const refused = code === "host-not-allowed" ? errors.map(({ pointer }) => scopeAt(pointer, batch)) : [];
-  if (refused.length === 0 || !refused.every((scope) => scope?.isAlternative)) return result;
+  if (refused.length === 0 || !refused.every((scope) => scope && isLongerReading(scope, batch))) return result;
   return sendAllowed(
     batch.filter((scope) => !refused.includes(scope)),
     send,
     refusalIn,
   );
+}
+
+/** Whether a scope only adds to its item's first reading. Any other alternative may be a further page of that line. */
+function isLongerReading(scope: Listed, batch: readonly Listed[]): boolean {
+  const first = batch.slice(0, batch.indexOf(scope)).findLast(({ isAlternative }) => !isAlternative);
+  return scope.isAlternative === true && first !== undefined && scope.value.startsWith(first.value);
 }
 
 /** How many sites `sitesNote` names. */

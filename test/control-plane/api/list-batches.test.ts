@@ -16,6 +16,7 @@ test.each([
   ["https://a.test/news#top", { purged: ["https://a.test/news"] }],
   ["https://a.test/news/c#1.pdf", { purged: ["https://a.test/news/c", "https://a.test/news/c%231.pdf"] }],
   ["https://a.test/shop#top", { code: "host-not-allowed", errors: [{ pointer: "/urls/0" }, { pointer: "/urls/1" }] }],
+  ["https://a.test/news/a /shop/b", { code: "host-not-allowed", errors: [{ pointer: "/urls/2" }] }],
 ])("a token for /news gets this for %s", async (url, result) => {
   const send = async (batch) => {
     const errors = batch.flatMap(({ value }, at) => (/\/news(?:\/|$)/.test(value) ? [] : { pointer: `/urls/${at}` }));

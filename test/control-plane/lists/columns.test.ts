@@ -211,6 +211,10 @@ describe("only the beginning of a list beyond the limit is read:", () => {
     ["JSON", `{"results":[${urls.map((url) => `{"url":"${url}"}`)},wrong]}`],
   ])("%s", (_, text) => expect(refused(text)).toMatch(/^line \d+.*at most 100000 items[^\n]*$/));
 
+  test("an export whose beginning ends within a cell is read whole", () => {
+    expect(read(`Pictures,Name\n${`"${H}/a\n${H}/a\n${H}/b",tea\n`.repeat(37_000)}`)).toEqual(["/a", "/b"]);
+  });
+
   test("a long list of few URLs is read whole", () => {
     expect(read(`${`${H}/a\n`.repeat(115_000)}${H}/b`)).toEqual(["/a", "/b"]);
   });

@@ -129,6 +129,15 @@ describe("a prefetch", () => {
     expect(read(paths.map((path) => H + path).join("\n"), PREFETCH)).toEqual(paths);
   });
 
+  test("a comma after a query still separates cells in a purge, and in a prefetch that names its column", () => {
+    expect(read(`${H}/?p=1,120\n${H}/?p=2,87`, { ...PREFETCH, columns: ["1"] })).toEqual(["/?p=1", "/?p=2"]);
+    expect(read(`${H}/?p=1,"tag:a"\n${H}/?p=2,"tag:b"`)).toContain("tag a");
+  });
+
+  test("a folder's prefix may have a note after it", () => {
+    expect(read(`prefix:${H}/blog/ (all posts)`)).toContain(`prefix ${H}/blog/`);
+  });
+
   test("takes only a row's cell, once a heading or --column shows that it is a table", () => {
     expect(refused(`${H}/a,12`, PREFETCH)).toContain("--column 1");
     expect(read(`Seite,Klicks\n${H}/a,12`, PREFETCH)).toEqual(["/a"]);
