@@ -3,6 +3,7 @@
 
 import { StatementSync } from "node:sqlite";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { RequestSample } from "../../config/runtime/metrics/past-requests.ts";
 import { page, WholeSite, WORLDS } from "./whole-site.node.ts";
 
 const [MINUTE, DAY] = [60_000, 86_400_000];
@@ -181,4 +182,11 @@ test.each([
 ])("%s is refused by name", async (query, name) => {
   const site = await WholeSite.start({ world: "one" });
   await expect(search(site, query)).rejects.toThrow(new RegExp(`got a 400.*${name}`));
+});
+
+test("a flood of failed refreshes displaces no visitor's error", () => {
+  const sample = new RequestSample();
+  const row = (outcome) => ({ at: 0, status: 500, outcome, weight: 1, requestId: "f".repeat(32) });
+  for (let index = 0; index < 1_500; index += 1) sample.add(row(index % 50 === 0 ? "miss" : "refresh"));
+  expect(sample.take().filter(({ outcome }) => outcome === "miss")).toHaveLength(30);
 });

@@ -75,6 +75,7 @@ describe("the first screen", () => {
     ["cancelled pictures", { respond: hang, pathOf: (index) => `/${index}.png` }],
     ["event streams", { respond: stalling({ "content-type": "text/event-stream" }), headers: CURL, route: BYPASS }],
     ["downloads", { respond: stalling({ ...PRIVATE, "content-length": "2000000" }), route: BYPASS }],
+    ["data without a length", { respond: stalling({ ...PRIVATE, "content-type": "application/json" }), route: BYPASS }],
     ["uploads", { respond: hang, method: "POST", headers: { "content-length": "70000" }, body: "a".repeat(70_000) }],
     ["a route with expectWaits", { ...polls, route: { ...BYPASS, expectWaits: true } }],
   ])("counts no wait for %s", async (_, story) => {
