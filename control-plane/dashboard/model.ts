@@ -1,6 +1,6 @@
 // The page's data: the control API's responses, with the types of the API's own schemas. Only types are imported, so
-// the page contains no schema library; `check.ts` validates responses against the same schemas. Values derived from a
-// response are here too. Instants in responses are from the responding region's clock, in ISO 8601.
+// the page contains no schema library. Values derived from a response are here too. Instants in responses are from the
+// responding region's clock, in ISO 8601.
 
 import { isJsonObject } from "../../config/runtime/parse-json.ts";
 import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
@@ -26,7 +26,7 @@ export type Purge = Responses["receipt"];
 export type RefillResult = NonNullable<Purge["refill"]>;
 export type DryRun = Responses["dryRun"];
 export type TopLists = Responses["top"];
-export type PageExplanation = Responses["explanation"];
+export type PageExplanation = Responses["explain"];
 export type PageTailEvent = Responses["tailLine"];
 export type ConfigVersions = Responses["config"];
 
@@ -85,7 +85,7 @@ export interface PageProblem {
  */
 export const isRefusal = ({ status }: PageProblem): boolean => status >= 300 && status < 500;
 
-/** The outcome of a request: a valid response, or why there is none. */
+/** The outcome of a request: the response, or why there is none. */
 export type PageResult<Value> =
   { readonly kind: "value"; readonly value: Value } | { readonly kind: "problem"; readonly problem: PageProblem };
 

@@ -94,7 +94,7 @@ export async function explainOpened({ api, state, dispatch }: PageSession): Prom
     live: "true",
     fields: NAVIGATION_LINES.join("\n"),
   });
-  dispatch({ kind: "learned", of, opened: { explanation: await api.call("explanation", `explain?${query}`) } });
+  dispatch({ kind: "learned", of, opened: { explanation: await api.call("explain", `explain?${query}`) } });
 }
 
 /** Fetches the full receipt of the purge `id`. */

@@ -61,7 +61,7 @@ export function liveStream({ api, signal, state, dispatch }: PageSession): LiveS
     const period = readPeriod(filters, "local", Date.now());
     if (typeof period === "string" || !maySearchIn(state())) return;
     const call = async (query: PastRequestsQuery) => {
-      const past = stopped.aborted ? undefined : await api.call("past", `requests?${queryOf(query)}`);
+      const past = stopped.aborted ? undefined : await api.call("pastRequests", `requests?${queryOf(query)}`);
       if (past?.kind === "problem" && !stopped.aborted) dispatch({ kind: "searched", past });
       return past?.kind === "value" ? past.value : undefined;
     };

@@ -10,7 +10,7 @@ import type { Responses } from "./responses.ts";
 
 /** A request from the stream, or from the past. Only the latter says more about its copy and its client. */
 export type PageTailRequest = Omit<Extract<PageTailEvent, { kind: "request" }>, "kind"> &
-  Partial<Responses["past"]["requests"][number]>;
+  Partial<Responses["pastRequests"]["requests"][number]>;
 
 /** The fields of the form, as in the query of `GET /v1/requests`. An empty one matches every request. */
 export const NO_FILTERS = {
@@ -43,7 +43,7 @@ export interface TailState {
    */
   readonly wasSuspended: boolean;
   /** The result of the search with these filters. */
-  readonly past?: PageResult<Responses["past"]>;
+  readonly past?: PageResult<Responses["pastRequests"]>;
 }
 
 export const EMPTY_TAIL: TailState = {
@@ -98,7 +98,7 @@ export function withFilters(tail: TailState, filters: TailFilters): TailState {
 }
 
 /** The state after a search. While the view is live, the requests that were found join its rows. */
-export function withPast(tail: TailState, past: PageResult<Responses["past"]>): TailState {
+export function withPast(tail: TailState, past: PageResult<Responses["pastRequests"]>): TailState {
   const found = past.kind === "value" && !isSearch(tail.filters) ? past.value.requests : [];
   return { ...tail, past, requests: latest([...found, ...tail.requests]) };
 }
