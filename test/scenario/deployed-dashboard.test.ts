@@ -5,6 +5,7 @@
 import { KeyObject, verify } from "node:crypto";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { pagePolicy } from "../../control-plane/api/page/page-policy.web.ts";
 import { bundleDashboard } from "../../control-plane/dashboard/build.node.ts";
 import { DASHBOARD_LIMITS } from "../../control-plane/dashboard/limits.ts";
 import { refreshPause } from "../../control-plane/dashboard/refresh-mode.ts";
@@ -26,6 +27,7 @@ const controlAccess = { ...APPLICATION, grants: [{ who: "ann@shop.example", scop
 
 describe.skipIf(executable === undefined)(`a deployment's dashboard${reason}`, () => {
   let [html, isDown] = ["", false];
+  let pageHeaders: Record<string, string>;
   let browser: Browser;
   let site: WholeSite;
   let access: AccessProxy;
@@ -47,7 +49,7 @@ describe.skipIf(executable === undefined)(`a deployment's dashboard${reason}`, (
   }
 
   async function forward(request: Request): Promise<Response> {
-    if (new URL(request.url).pathname === "/") return new Response(html, { headers: { "content-type": "text/html" } });
+    if (new URL(request.url).pathname === "/") return new Response(html, { headers: pageHeaders });
     return inTurn(async () => {
       const response = await site.sendToControl(request);
       return new Response(await site.until(response.text()), response);
@@ -64,6 +66,7 @@ describe.skipIf(executable === undefined)(`a deployment's dashboard${reason}`, (
         : verifyLater(how, key, signature, data),
     );
     html = await bundleDashboard();
+    pageHeaders = { "content-type": "text/html", "content-security-policy": await pagePolicy(html) };
     browser = await startBrowser(executable ?? "", [`--host-resolver-rules=${RESOLVER_RULES}`, "--no-proxy-server"]);
   });
   afterAll(() => browser?.close());

@@ -2,10 +2,11 @@
 
 import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
+import { pagePolicy } from "../../../control-plane/api/page/page-policy.web.ts";
 import { bundleDashboard } from "../../../control-plane/dashboard/build.node.ts";
 
 const html = await bundleDashboard();
-const policy = /http-equiv="Content-Security-Policy" content="([^"]+)"/.exec(html)?.[1] ?? "";
+const policy = await pagePolicy(html);
 const blocks = (tag: string) =>
   [...html.matchAll(new RegExp(`<${tag}[^>]*>([\\s\\S]*?)</${tag}>`, "g"))].map((match) => match[1]);
 const hash = (text = "") => `'sha256-${createHash("sha256").update(text).digest("base64")}'`;

@@ -2,17 +2,18 @@
 
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
-import { inlineTexts, pagePolicy } from "../../../../control-plane/api/page/page-policy.ts";
+import { inlineTexts, pagePolicy } from "../../../../control-plane/api/page/page-policy.web.ts";
 import { Deployment } from "../deployment.ts";
 
 test("inline scripts and styles are found as a browser sees them", () => {
   const html = `<STYLE media="all">\r\na{}</STYLE><script type="module">let a = "<b>";\r</script >
     <script src="x.js"></script><script></script>`;
-  expect(inlineTexts(html)).toEqual({ scripts: [`let a = "<b>";\n`, ""], styles: ["\na{}"] });
+  expect(inlineTexts(html, "script")).toEqual([`let a = "<b>";\n`, ""]);
+  expect(inlineTexts(html, "style")).toEqual(["\na{}"]);
 });
 
-test("the policy of a page without scripts allows none", () => {
-  expect(pagePolicy({ scripts: [], styles: [] })).toContain("script-src 'none'");
+test("the policy of a page without scripts allows none", async () => {
+  expect(await pagePolicy("<p>Tea</p>")).toContain("script-src 'none'");
 });
 
 test("the dashboard's policy allows its own script and style, and no other origin", async () => {
