@@ -43,7 +43,7 @@ export class StateFolder {
    * folder of a newer release.
    */
   async prepare(): Promise<void> {
-    await checkFolderFormat(this.path);
+    checkFolderFormat(this.path);
     await mkdir(this.path, { recursive: true, mode: 0o700 });
     for (const name of ["logs", "state", "geo", "access"]) await this.#folder(name);
     for (const name of await readdir(this.path)) {
