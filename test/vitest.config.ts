@@ -10,21 +10,12 @@ import { SECOND_RUN } from "./run/second-run.ts";
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
-/**
- * V8 otherwise marks its whole heap after every 64 MiB of new buffers, and tests move gigabytes. Another version of Node
- * may refuse these options.
- */
-const execArgv = process.version.startsWith("v24.")
-  ? ["--external-memory-accounted-in-global-limit", "--initial-old-space-size=512"]
-  : [];
-
 /** A test of seconds takes ten times as long on a busy machine. These timeouts only end a hang. */
 const units = { testTimeout: 180_000, hookTimeout: 180_000, expect: { poll: { timeout: 100_000 } } } as const;
 
 /** A process for each file would start Node and load the packages hundreds of times. */
 const sharingProcesses = {
   ...units,
-  execArgv,
   isolate: false,
   setupFiles: ["test/fresh-modules.ts", "test/run/temporary-folder.ts", "test/run/seed.ts"],
 };
@@ -35,7 +26,6 @@ const sharingProcesses = {
  * take a gigabyte of memory, so few run at once on a large machine too.
  */
 const processes = {
-  execArgv,
   maxWorkers: Math.min(availableParallelism(), 3) + 2,
   testTimeout: 120_000,
   hookTimeout: 180_000,
@@ -46,7 +36,7 @@ const processes = {
 const builds = { ...processes, testTimeout: 600_000, hookTimeout: 900_000 } as const;
 
 /** The work is fixed, and how long it takes depends on the machine's load. `.ci/run` limits the whole run. */
-const proofs = { execArgv, testTimeout: 0, hookTimeout: 0, setupFiles: ["test/run/seed.ts"] };
+const proofs = { testTimeout: 0, hookTimeout: 0, setupFiles: ["test/run/seed.ts"] };
 
 /** Projects with the same `groupOrder` share the workers. A later group begins when the one before has ended. */
 const project = (

@@ -3,9 +3,9 @@
 import { exec, execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { REGION_IDS, type RegionId } from "../../config/runtime/geo/regions.ts";
+import { bytes } from "../../config/runtime/units.ts";
 import { isFree } from "../local/prepare/free-ports.node.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "../local/prepare/ports.ts";
-import { usableMemory } from "../local/prepare/usable-memory.node.ts";
 import type { RunRecord } from "../local/state/state-files.ts";
 import { IS_CLONE, PROJECT } from "../package/locations.node.ts";
 import type { CloneInfo, MachineInfo, NeededPort } from "./machine-checks.ts";
@@ -25,7 +25,7 @@ export async function machineInfo(
     node: process.versions.node,
     takenPorts: run === "other" ? undefined : await taken(record ? portsOfStoppedRegions(record) : defaultPorts()),
     frontDoor: record?.frontDoor,
-    availableMemory: usableMemory(),
+    availableMemory: bytes(process.availableMemory()),
     regions: configured.filter((region) => record?.regions[region] === undefined),
     ...(IS_CLONE && { clone: await cloneInfo() }),
   };

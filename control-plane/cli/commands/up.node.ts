@@ -15,7 +15,6 @@ import type { AdaptedExample } from "../../init/adapt-example.node.ts";
 import type { LaunchOptions, Plan } from "../../local/launcher.node.ts";
 import { DEFAULT_FRONT_DOOR, FRONT_DOOR_RANGE } from "../../local/prepare/ports.ts";
 import { REGION_BYTES, regionsThatFit } from "../../local/prepare/region-count.ts";
-import { usableMemory } from "../../local/prepare/usable-memory.node.ts";
 import type { UsableSource } from "../../local/sources/config-source.node.ts";
 import { lastSaved, type Stamps, stamp } from "../../local/sources/stamps.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
@@ -201,7 +200,7 @@ function untilStopped(): Promise<void> {
 function chooseRegions(config: Config, wanted: readonly RegionId[] | undefined, running = 0) {
   if (wanted !== undefined) return { regions: wanted };
   // Memory of running regions counts as available, because a restart frees it.
-  const available = bytes(usableMemory() + running * REGION_BYTES);
+  const available = bytes(process.availableMemory() + running * REGION_BYTES);
   const { regions, leftOut } = regionsThatFit(regionsOf(config), available, config.memoryMiB);
   if (leftOut.length === 0) return { regions };
   return {
