@@ -1,4 +1,3 @@
-/// <reference path="../../config/typescript/ws.d.ts" />
 // The example origin's WebSocket: it sends every message back, as text or as bytes like the original. It agrees on no
 // subprotocol and no compression.
 

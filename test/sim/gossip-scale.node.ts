@@ -1,4 +1,3 @@
-/// <reference path="../../config/typescript/cli-progress.d.ts" />
 // `npm run gossip`: how a purge spreads among 9 to 1,000 hubs with and without loss, as a table against the theory. It
 // reports, and asserts nothing; test/sim/gossip-scale.test.ts holds the bounds.
 

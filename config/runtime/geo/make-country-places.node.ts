@@ -1,4 +1,3 @@
-/// <reference path="../../typescript/geography.d.ts" />
 // Makes the table in country-places.ts: for each country one point that stands for its people, and its continent.
 //   node config/runtime/geo/make-country-places.node.ts
 // The point is the middle of the country's area (Natural Earth, through world-atlas) unless CENTRES says otherwise,
@@ -10,6 +9,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { geoArea, geoCentroid } from "d3-geo";
 import countries from "i18n-iso-countries";
 import { feature } from "topojson-client";
+import type { GeometryCollection, Topology } from "topojson-specification";
 
 /**
  * Countries by continent, as GeoNames and so Cloudflare and MaxMind have them; XK (Kosovo) is in common use beside ISO
@@ -121,7 +121,7 @@ export function countryPlacesSource(): string {
 /** The middle of each country's largest feature (Australia has a second one for some reefs), latitude first. */
 function middlesOfAreas(): ReadonlyMap<string, readonly [number, number]> {
   const file = new URL(import.meta.resolve("world-atlas/countries-50m.json"));
-  const topology = JSON.parse(readFileSync(file, "utf8"));
+  const topology = JSON.parse(readFileSync(file, "utf8")) as Topology<{ countries: GeometryCollection }>;
   const middles = new Map<string, readonly [number, number]>();
   const smallestFirst = feature(topology, topology.objects.countries)
     .features.map((country) => ({ country, area: geoArea(country) }))

@@ -1,4 +1,3 @@
-/// <reference path="../../typescript/geography.d.ts" />
 // Draws the world's land as one SVG path, and says where a place lies on that drawing. It is made when a page is built
 // or a report is written, never while requests are served. The projection is Equal Earth, which keeps the sizes of
 // continents true; Antarctica is left out, since no region is there and it would take a fifth of the height.
@@ -6,6 +5,7 @@
 import { readFileSync } from "node:fs";
 import { geoEqualEarth, geoPath } from "d3-geo";
 import { feature } from "topojson-client";
+import type { GeometryCollection, Topology } from "topojson-specification";
 import type { Coordinates } from "./regions.ts";
 
 /** The land's outline in a box of the requested size, and the projection of places into that box. */
@@ -28,13 +28,13 @@ const MIN_STEP = 3;
 /** The outline of all land but Antarctica, as large as fits into `width` by `height`, in the middle of it. */
 export function worldOutline(width: number, height: number): WorldOutline {
   const file = new URL(import.meta.resolve("world-atlas/land-110m.json"));
-  const topology = JSON.parse(readFileSync(file, "utf8"));
+  const topology = JSON.parse(readFileSync(file, "utf8")) as Topology<{ land: GeometryCollection }>;
   const geometry = feature(topology, topology.objects.land).features[0]?.geometry;
-  if (!geometry) throw new Error("world-atlas/land-110m.json has no land");
+  if (geometry?.type !== "MultiPolygon") throw new Error("world-atlas/land-110m.json has no land");
   const land = {
     type: geometry.type,
     coordinates: geometry.coordinates.filter((polygon) =>
-      polygon[0]?.some(([, latitude]) => latitude > ANTARCTIC_LATITUDE),
+      polygon[0]?.some(([, latitude = 0]) => latitude > ANTARCTIC_LATITUDE),
     ),
   };
   const projection = geoEqualEarth().fitExtent(
