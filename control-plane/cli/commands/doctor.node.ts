@@ -18,13 +18,12 @@ import {
   checkReach,
   checkRefusedPurges,
 } from "../../doctor/cdn-checks.ts";
-import type { CheckResult } from "../../doctor/check-result.ts";
+import { type CheckResult, warning } from "../../doctor/check-result.ts";
 import { checkDetours, checkSharedPages } from "../../doctor/help-checks.ts";
 import { checkMachine } from "../../doctor/machine-checks.ts";
 import { checkOrigins } from "../../doctor/origin-checks.ts";
 import { checkPlainHttp } from "../../doctor/plain-http-checks.ts";
 import { checkProbes } from "../../doctor/probe-checks.ts";
-import { checkProtection } from "../../doctor/protection-check.node.ts";
 import { checkShields } from "../../doctor/shield-checks.ts";
 import { loginCookiesIn } from "../../doctor/site/login-cookie.ts";
 import { checkOutage } from "../../doctor/site/outage-checks.ts";
@@ -37,6 +36,11 @@ import type { RunRecord } from "../../local/state/state-files.ts";
 import { isAlive } from "../../local/supervision/processes.node.ts";
 import type { ApiClient } from "../../operations/client.node.ts";
 import { OPERATION_LIMITS } from "../../operations/limits.ts";
+import {
+  type CdnKind,
+  findUndeployed,
+  undeployedLines,
+} from "../../operations/protection/undeployed-protection.node.ts";
 import { CONFIG_NAME } from "../../package/locations.node.ts";
 import { fetchResponse } from "../../site/fetch-response.node.ts";
 import { addCommonOptions, type CommonOptions, connect } from "../common-options.node.ts";
@@ -259,4 +263,16 @@ function isDeployment(api: string, { edge }: Diagnosis): boolean {
 function liveRun(folder: string): RunRecord | undefined {
   const run = readRun(folder);
   return run !== undefined && isAlive(run.launcherPid) ? run : undefined;
+}
+
+/**
+ * Warns if the active version has dropped a deployed server, or has other guards than the deployed ones. A failed call
+ * is ignored, because other checks report it.
+ */
+async function checkProtection(client: ApiClient, cdn: CdnKind): Promise<CheckResult[]> {
+  const state = await client.call(ROUTES.config, {});
+  const found = state.kind === "response" ? await findUndeployed(client, state.value.version) : undefined;
+  if (found === undefined) return [];
+  const [detail = "", ...advice] = undeployedLines(found, cdn);
+  return [warning("protection", detail, advice.join("\n"))];
 }

@@ -13,7 +13,8 @@ import {
   sectionOf,
 } from "../../../config/deployment/platform-settings.ts";
 import type { Config } from "../../../config/schema/schema.ts";
-import { editedBytes } from "../../input/edit-text.node.ts";
+import { encodingOf } from "../../input/decode-text.web.ts";
+import { readBytes } from "../../input/read-text.node.ts";
 import { replaceFile } from "../../input/replace-file.node.ts";
 import { loadConfiguration } from "../../local/prepare/configuration.node.ts";
 import { PROJECT, shown } from "../../package/locations.node.ts";
@@ -110,4 +111,17 @@ export async function writeHosts(
     config: after,
     files: [files.wrangler, ...(configuration ? [files.configuration] : [])].map(shown),
   };
+}
+
+/**
+ * The file's bytes after the edit, in the encoding that it has; undefined if the edit gives up. The edit sees the byte
+ * order mark and the line ends as they are, so the rest keeps its bytes. Writes nothing. Throws the system's error.
+ */
+export function editedBytes(path: string, edit: (text: string) => string | undefined): Uint8Array | undefined {
+  const bytes = readBytes(path);
+  const encoding = encodingOf(bytes);
+  const text = edit(new TextDecoder(encoding, { ignoreBOM: true, fatal: true }).decode(bytes));
+  if (text === undefined) return undefined;
+  const edited = Buffer.from(text, encoding === "utf-8" ? "utf8" : "utf16le");
+  return encoding === "utf-16be" ? edited.swap16() : edited;
 }

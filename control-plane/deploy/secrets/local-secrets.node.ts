@@ -4,9 +4,9 @@
 
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { PlatformSettings } from "../../../config/deployment/platform-settings.ts";
+import type { BuildSettings, PlatformSettings } from "../../../config/deployment/platform-settings.ts";
 import { ownWorkerOf } from "../../local/bundle/bundle.node.ts";
-import { mentionedNames } from "../../local/own-code/mentioned-names.node.ts";
+import { buildOwnCode, minified } from "../../local/bundle/own-build.node.ts";
 import { PROJECT, shown } from "../../package/locations.node.ts";
 import { wranglerFile } from "../../package/wrangler-file.node.ts";
 import { dotenvFiles, readDotenv } from "../wrangler/dotenv.node.ts";
@@ -31,4 +31,23 @@ export async function localSecrets(
   return found
     .filter(({ name }) => mentioned.has(name) && !settings.bound?.includes(name))
     .filter(({ name }, index, all) => all.findIndex((other) => other.name === name) === index);
+}
+
+/**
+ * Matches a name in minified code: `.NAME`, `"NAME"` or `{NAME:local}`. The minifier turns `{ NAME }` into the last
+ * form.
+ */
+const MENTION = /(?<!\.)\.([\w$]+)|(?<=["'`])([\w$.-]+)(?=["'`])|[{,]([\w$]+):/g;
+
+/**
+ * The names by which `ownFile` and its imports may read a variable; none if there is no such file, or it does not build.
+ * Meridian's code, comments, types and unused code do not count. The code is searched and not run. `env` can be passed
+ * on under any name, so every property and every whole string counts. A name that the code computes is not found.
+ */
+async function mentionedNames(ownFile: string, settings?: BuildSettings): Promise<ReadonlySet<string>> {
+  // A build error is ignored here. The build of the whole script reports it, and stops the deployment.
+  const code = existsSync(ownFile)
+    ? await buildOwnCode(ownFile, { ...settings, keepNames: false }).then(minified, () => "")
+    : "";
+  return new Set([...code.matchAll(MENTION)].map(([, one, two, three]) => one ?? two ?? three ?? ""));
 }

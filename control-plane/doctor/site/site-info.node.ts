@@ -12,6 +12,7 @@ import { epochMillis } from "../../../config/runtime/units.ts";
 import { isLoopback } from "../../../config/runtime/url/loopback.ts";
 import { actionsSchema } from "../../../config/schema/action-schema.ts";
 import { withFramework } from "../../../config/schema/frameworks.ts";
+import { originGroup } from "../../../config/schema/origin-group.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { type Config, type Origin, type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { layersOf, withSiteActions } from "../../../config/schema/site-actions.ts";
@@ -24,7 +25,6 @@ import type { ApiClient } from "../../operations/client.node.ts";
 import { fetchResponse } from "../../site/fetch-response.node.ts";
 import { pathAndQuery } from "../../site/response.ts";
 import type { ConfigurationInfo } from "../configuration-info.ts";
-import { firstPathOf } from "../first-path.ts";
 import { siteOfTrial } from "../trial-checks.ts";
 import type { LoginInfo } from "./login-checks.ts";
 import { withoutSecrets } from "./login-cookie.ts";
@@ -343,4 +343,17 @@ function passwordSecret(file: Config, routeName: string, host: string): string |
   const covers = (pattern: string): boolean => names.some((name) => coversHost({ pattern }, name));
   return [layers?.route.password, layers?.site.password].find((rule) => rule && (rule.hosts?.some(covers) ?? true))
     ?.secret;
+}
+
+/**
+ * The path and query at which `doctor` begins without `--url`. An image server or an API may have nothing at `/`, so
+ * `init` saves the path that it was given as the origin's `checkPath`. In a group of several origins that path is a
+ * health check, so `/` is used instead.
+ */
+export function firstPathOf(name: string, config: Pick<Config, "origins">): string {
+  const groups = Object.keys(config.origins).map((each) => originGroup(each, config));
+  const hasOthers = groups.some((group) => group.length > 1 && group.includes(name));
+  const path = config.origins[name]?.checkPath ?? "/";
+  // A path that starts with `//` would resolve to another host.
+  return hasOthers || path.startsWith("//") ? "/" : path;
 }

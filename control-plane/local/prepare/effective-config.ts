@@ -6,7 +6,7 @@
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { joinAliases } from "../../../config/runtime/url/host-aliases.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
-import { type Config, type Origin, type Route, regionSchema } from "../../../config/schema/schema.ts";
+import { type Config, type ConfigInput, type Origin, type Route, regionSchema } from "../../../config/schema/schema.ts";
 import type { RunSettings, StartedFrom } from "../state/state-files.ts";
 import { DEFAULT_FRONT_DOOR, portPlan } from "./ports.ts";
 
@@ -121,3 +121,18 @@ export const unservableRoutes = (config: Config, regions: readonly RegionId[]): 
           `route "${name}" is restricted to ${residency.join(" ")}: at least one of them must be in the run (--regions)`,
         ],
   );
+
+/**
+ * The total size of one region's disk caches. A deployment's default is 4 GiB for a region of four shards, but a local
+ * run has all regions on one disk. Even with the most shards that a region can have, each gets at least 1 MiB.
+ */
+const REGION_DISK_CACHES_MIB = 256;
+
+/**
+ * Applies the local default for `shelfMiB`, unless `written` sets it. Without `written`, the value in `config` stays.
+ */
+export function withLocalDiskCaches(config: Config, written: Pick<ConfigInput, "shelfMiB"> = config): Config {
+  if (written.shelfMiB !== undefined) return config;
+  const counts = Object.values(config.regions).map(({ shards }) => (Array.isArray(shards) ? shards.length : shards));
+  return { ...config, shelfMiB: Math.floor(REGION_DISK_CACHES_MIB / Math.max(...counts)) };
+}

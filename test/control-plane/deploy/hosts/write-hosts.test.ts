@@ -6,9 +6,8 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { ingressOf } from "../../../../config/deployment/platform-settings.ts";
 import { configurationWithControlHost } from "../../../../control-plane/deploy/hosts/host-edits.ts";
-import { writeHosts } from "../../../../control-plane/deploy/hosts/write-hosts.node.ts";
+import { editedBytes, writeHosts } from "../../../../control-plane/deploy/hosts/write-hosts.node.ts";
 import { readSettings } from "../../../../control-plane/deploy/wrangler/read-settings.node.ts";
-import { editedBytes } from "../../../../control-plane/input/edit-text.node.ts";
 import { loadConfiguration } from "../../../../control-plane/local/prepare/configuration.node.ts";
 import { ROOT } from "../../../tidy/source-tree.ts";
 

@@ -7,7 +7,7 @@ import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { KiB, MiB } from "../../../../config/runtime/units.ts";
 import { type ConfigInput, configSchema } from "../../../../config/schema/schema.ts";
-import { withLocalDiskCaches } from "../../../../control-plane/local/prepare/disk-cache-size.ts";
+import { withLocalDiskCaches } from "../../../../control-plane/local/prepare/effective-config.ts";
 import { LOG_BYTES, LogFile } from "../../../../control-plane/local/state/log-file.node.ts";
 import { shrinkDiskCaches } from "../../../../control-plane/local/state/shrink-disk-caches.node.ts";
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { TokenRecord } from "../../../../control-plane/access/access.ts";
-import { widenedWarnings } from "../../../../control-plane/api/purges/widened-warning.ts";
+import { widenedWarnings } from "../../../../control-plane/api/purges/scope-warnings.ts";
 import { receiptSchema } from "../../../../control-plane/api/schemas.ts";
 import { Deployment } from "../deployment.ts";
 

@@ -1,5 +1,31 @@
-// What Meridian uses of `node:zlib` in workerd, which has it under `nodejs_compat`; the runtime's own types leave it
-// out, and those of Node would let a Worker use all of Node.
+// What Meridian uses of Node's modules in workerd. The runtime's own types leave them out, and those of Node would let a
+// Worker use all of Node.
+
+declare module "node:async_hooks" {
+  export class AsyncLocalStorage<Store> {
+    getStore(): Store | undefined;
+    run<Result>(store: Store, act: () => Result): Result;
+  }
+}
+
+// The platform's own digests cannot hash chunk by chunk synchronously.
+declare module "node:crypto" {
+  export interface Hash {
+    update(chunk: Uint8Array): Hash;
+    digest(encoding: "base64url"): string;
+  }
+  export function createHash(algorithm: "sha256"): Hash;
+  export function hash(algorithm: "sha256", bytes: Uint8Array, encoding: "base64url"): string;
+}
+
+declare module "node:stream" {
+  type Chunks = AsyncIterable<Uint8Array>;
+  export function pipeline(source: Chunks, coder: object, ended: () => void): Chunks;
+}
+
+declare module "node:util" {
+  export const types: { isProxy(value: unknown): boolean };
+}
 
 declare module "node:zlib" {
   interface Coder {
