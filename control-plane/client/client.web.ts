@@ -31,7 +31,14 @@ import type {
 import { purgeInBatches } from "./purge-batches.ts";
 import { failedRefill, refillCountError } from "./refill-result.ts";
 import { mayRetry, pauseAfter } from "./retry.ts";
-import { type ApiCall, type CallFailure, type CallResponse, callApi, jsonLinesOf } from "./transport.web.ts";
+import {
+  type ApiCall,
+  type CallFailure,
+  type CallResponse,
+  callApi,
+  jsonLinesOf,
+  reasonOfCause,
+} from "./transport.web.ts";
 
 export type * from "./messages.ts";
 export { nextPrefetchHeaders, purgeForNext } from "./next.ts";
@@ -258,9 +265,5 @@ function errorOf(api: string, failure: CallFailure): MeridianError {
 const notTheApi = (api: string, status: number): MeridianError =>
   new MeridianError("not-the-api", `${api} responded with status ${status}, but it is not Meridian's control API`);
 
-function unreachable(api: string, cause: unknown): MeridianError {
-  // Node's `fetch` fails with "fetch failed", and has the reason in the cause.
-  const error = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
-  const reason = error instanceof Error ? error.message || error.name : String(error);
-  return new MeridianError("unreachable", `No response from ${api}: ${reason}`, { cause });
-}
+const unreachable = (api: string, cause: unknown): MeridianError =>
+  new MeridianError("unreachable", `No response from ${api}: ${reasonOfCause(cause)}`, { cause });

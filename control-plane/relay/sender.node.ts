@@ -10,7 +10,7 @@ import { CLIENT_LIMITS } from "../client/limits.ts";
 import type { PurgeRequest } from "../client/messages.ts";
 import { describeProxy } from "../client/proxy.node.ts";
 import { pauseAfter } from "../client/retry.ts";
-import { type ApiEndpoint, callApi } from "../client/transport.web.ts";
+import { type ApiEndpoint, callApi, reasonOfCause } from "../client/transport.web.ts";
 import { SCOPE_FIELDS, textOf } from "../purge/scope.ts";
 import type { Backlog, Batch } from "./backlog.ts";
 import { type RelayLog, summaryOf } from "./log.ts";
@@ -147,9 +147,5 @@ export const withProxy = (text: string, { api, proxy }: RelayEndpoint): string =
   proxy === undefined ? text : `${text.replace(/\.$/, "")}. ${describeProxy(api, proxy)}`;
 
 /** Says why an API has not responded. */
-export function silenceOf(endpoint: RelayEndpoint, cause: unknown): string {
-  // Node's `fetch` fails with "fetch failed", and has the reason in the cause.
-  const error = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
-  const reason = error instanceof Error ? error.message || error.name : String(error);
-  return withProxy(`no response from ${endpoint.api}: ${reason}`, endpoint);
-}
+export const silenceOf = (endpoint: RelayEndpoint, cause: unknown): string =>
+  withProxy(`no response from ${endpoint.api}: ${reasonOfCause(cause)}`, endpoint);

@@ -10,6 +10,7 @@ const iso = (at: number): string => new Date(at).toISOString();
 const EMPTY = {
   requests: 0,
   hitRatio: null,
+  hitShare: null,
   errorRatio: null,
   clientBytes: 0,
   originRequests: 0,
@@ -56,6 +57,7 @@ export const spanOf = (at: number, requests: number, hitRatio: number | null = n
   at: iso(at),
   requests,
   hitRatio,
+  hitShare: null,
   errors: 0,
   clientBytes: 0,
   originRequests: requests / 10,
