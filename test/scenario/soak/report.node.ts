@@ -1,6 +1,6 @@
 // The report of a soak: a table of the events, and the evidence for each response that broke a promise.
 
-import pc from "picocolors";
+import { forTerminal, ownColours } from "../../../control-plane/cli/text/colours.node.ts";
 import { drawTable } from "../../../control-plane/cli/text/table.node.ts";
 import type { Breach, Purge } from "./book.ts";
 import type { SoakOutcome } from "./soak.node.ts";
@@ -59,9 +59,8 @@ export function soakTable(outcome: SoakOutcome): string {
     ["old answers", `${book.breaches.length}`],
     ["other problems", `${outcome.problems.length}`],
   ];
-  return drawTable(["soak", ""], rows, {
-    colours: pc.createColors(process.stdout.isTTY === true),
-  });
+  const colours = ownColours({ isColorSupported: process.stdout.isTTY === true });
+  return forTerminal(drawTable(["soak", ""], rows, { colours }));
 }
 
 /** The evidence for one breach. */
