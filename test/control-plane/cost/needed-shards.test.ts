@@ -40,7 +40,17 @@ test.each([
 ])("whether four shards are enough for %s", (_, lastMinute, totals, needed) => {
   const at = "2026-01-01T00:02:00Z";
   const series = [
-    { at, requests: 0, hitRatio: 0.9, errors: 0, clientBytes: 0, originRequests: 0, originFailures: 0, ...lastMinute },
+    {
+      at,
+      requests: 0,
+      hitRatio: 0.9,
+      hitShare: 0.9,
+      errors: 0,
+      clientBytes: 0,
+      originRequests: 0,
+      originFailures: 0,
+      ...lastMinute,
+    },
   ];
   const counts = { requests: 1_000, hitRatio: 0.9, hitsFrom: { edge: 0, confirmed: 0, region: 900 }, ...totals };
   const region = { ...EXAMPLES.stats.regions[0], ...counts, region: "enam", series };
