@@ -9,7 +9,7 @@ import { FREE, Platform } from "../cost/platform.node.ts";
 import { Usage } from "../cost/usage.ts";
 import { Chances } from "../sim/chance.ts";
 import { VirtualTime } from "../sim/scheduler.ts";
-import { readTree } from "../tidy/source-tree.ts";
+import { readPages } from "./whole-configurations.ts";
 
 type Routes = ConfigInput["routes"];
 
@@ -17,7 +17,7 @@ const start = await scriptOf();
 
 /** The text of each section, and of each answer of the FAQ, by "page: heading". */
 export const SECTIONS: ReadonlyMap<string, string> = new Map(
-  readTree(".md").flatMap(({ path, text }) => {
+  readPages().flatMap(({ path, text }) => {
     const page = /^docs\/(?:guide\/|reference\/(?=recipes|migration))(.+)\.md$/.exec(path)?.[1];
     if (page === undefined) return [];
     const sections = text.slice("# ".length).split(page === "faq" ? /^\| /m : /^##+ /m);

@@ -1,13 +1,13 @@
 // The guide's "Keep data in the EU" on a site that has had visitors, with the installed package and the real wrangler,
 // against the stand-in for Cloudflare. test/deployed/deployed-residency.test.ts has the variations.
 
-import { globSync, readFileSync, rmSync } from "node:fs";
+import { globSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterAll, expect, inject, test } from "vitest";
 import { addWranglerFile } from "../../control-plane/package/wrangler-file.node.ts";
 import { navigationHeaders } from "../fixtures/browser-headers.ts";
-import { ROOT } from "../tidy/source-tree.ts";
+import { readPage } from "../manual/whole-configurations.ts";
 import { StandInNetwork } from "./cloudflare/network.node.ts";
 import { StandInResolver } from "./cloudflare/resolver.node.ts";
 import { makeScratch, Project } from "./project.node.ts";
@@ -16,7 +16,7 @@ const [SITE, CONTROL] = ["www.example.com", "cdn-control.example.com"];
 const DEPLOY = "node node_modules/.bin/meridian deploy";
 const DATA_CENTRES = { enam: "IAD", weur: "FRA", apac: "SIN" };
 
-const guide = readFileSync(`${ROOT}docs/guide/geography.md`, "utf8");
+const guide = readPage("docs/guide/geography.md");
 const RECIPE = /## Keep data in the EU.*?```ts\n(.*?)```/s
   .exec(guide)[1]
   .replace("origin.example.com", SITE)

@@ -13,7 +13,9 @@ import type { ConfigInput } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
 import { checkDeployment } from "../../control-plane/deploy/checks/deploy-checks.ts";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
-import { ROOT, readTree } from "../tidy/source-tree.ts";
+import { readPages } from "../manual/whole-configurations.ts";
+import { staticSiteConfiguration } from "../sites/recipes.node.ts";
+import { ROOT } from "../tidy/source-tree.ts";
 
 interface Guide {
   /** The heading above the configuration, which is also its host: `nginx.test`. */
@@ -23,20 +25,30 @@ interface Guide {
 }
 
 const PAGES = ["docs/reference/deploying.md", "docs/reference/migration.md", "docs/reference/recipes.md"];
-const pages = readTree(".md").filter(({ path }) => PAGES.includes(path));
+const pages = readPages().filter(({ path }) => PAGES.includes(path));
 const sections = pages.flatMap(({ text }) => text.split(/^## /m).slice(1));
-const guides: readonly Guide[] = sections.flatMap((section) => {
-  const code = /^```ts\n(import [\s\S]*?)^```/m.exec(section)?.[1];
+const ofReference: readonly Guide[] = sections.flatMap((section) => {
+  const code = /^```ts\n(?:\/\/ .*\n)?(import [\s\S]*?)^```/m.exec(section)?.[1];
   if (code === undefined) return [];
   const name = (section.split("\n")[0] ?? "").toLowerCase().replaceAll(/[^a-z]+/g, "-");
   const literal = code.replace(/^import .*\n/m, "").replace("export default defineConfig", "");
   return [{ name, code, config: JSON.parse(JSON.stringify(runInNewContext(literal))) as ConfigInput }];
 });
 
+const staticSite = staticSiteConfiguration("https://origin.example.com").replace(/^export default |;$/g, "");
+const guides: readonly Guide[] = [
+  ...ofReference,
+  {
+    name: "a-static-site",
+    code: `import { defineConfig } from "meridian";\nexport default defineConfig(${staticSite});`,
+    config: JSON.parse(staticSite) as ConfigInput,
+  },
+];
+
 test("every guide has a configuration that can be deployed", () => {
   expect(guides.map(({ name }) => name)).toEqual([
     ...["closing-the-origin", "cloudflare-s-rules", "fastly", "varnish", "nginx"],
-    ...["wordpress", "ghost", "a-static-site", "images", "an-api", "graphql", "a-search-api"],
+    ...["wordpress", "ghost", "images", "an-api", "graphql", "a-search-api", "a-static-site"],
   ]);
   for (const { config } of guides) {
     const checked = validate(config);
@@ -135,8 +147,8 @@ describe("a configuration stores and shares what its page says", () => {
     ["wordpress", "/silent", "/silent", {}, false],
     ["wordpress", "/a", "/a", { cookie: "wordpress_logged_in_1=a" }, false],
     ["wordpress", "/wp-json/a", "/wp-json/a", {}, false],
-    ["a-static-site", "/assets/a.js", "/assets/a.js?x", {}, true],
-    ["a-static-site", "/silent", "/silent?x", {}, true],
+    ["a-static-site", "/assets/a.js", "/assets/a.js", { cookie: "session=1" }, true],
+    ["a-static-site", "/a", "/a", { cookie: "session=1" }, false],
     ["images", "/a.jpg?w=1&q=2", "/a.jpg?q=2&x=3&w=1", {}, true],
     ["images", "/a.jpg?w=1", "/a.jpg?w=1", { accept: "image/avif" }, false],
     ["images", "/a.jpg?w=1", "/a.jpg?w=2", {}, false],
@@ -187,7 +199,7 @@ describe("a configuration changes what its page says", () => {
     expect([headers["x-frame-options"], headers["x-powered-by"]]).toEqual(["DENY", undefined]);
     expect((await visit("fastly", "/a")).text).toContain('"shop"');
     expect((await visit("cloudflare-s-rules", "/a", { cookie: "beta=1" })).text).toContain('"beta"');
-    expect((await visit("a-static-site", "/a")).headers["cache-control"]).toBe("no-cache");
+    expect((await visit("a-static-site", "/assets/a.js")).headers.age).toBe("0");
     expect(
       (await visit("images", "/a.jpg", { origin: "https://a.example" })).headers["access-control-allow-origin"],
     ).toBe("*");

@@ -9,7 +9,7 @@ import { ROOT } from "../tidy/source-tree.ts";
 import { freePorts, type Meridian, meridianWith } from "./meridian.node.ts";
 import { type Nginx, startNginx } from "./nginx.node.ts";
 import { run } from "./program.node.ts";
-import { recipeConfiguration } from "./recipes.node.ts";
+import { staticSiteConfiguration } from "./recipes.node.ts";
 import { openBrowser, travel } from "./visitors.node.ts";
 
 const guide = await readFile(`${ROOT}docs/guide/purging.md`, "utf8");
@@ -35,7 +35,7 @@ let browser: Browser;
 beforeAll(async () => {
   const ports = await freePorts();
   nginx = await startNginx(ports.site, DIRECTIVES);
-  cdn = await meridianWith(recipeConfiguration("A static site", nginx.url), ports.cdn);
+  cdn = await meridianWith(staticSiteConfiguration(nginx.url), ports.cdn);
   browser = await openBrowser();
 });
 afterAll(() => Promise.all([browser?.close(), cdn?.stop(), nginx?.stop()]));

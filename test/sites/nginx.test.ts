@@ -8,7 +8,7 @@ import { requirePackages } from "./debian.node.ts";
 import { expectHitsOnReturn } from "./hits.node.ts";
 import { freePorts, type Meridian, meridianBefore, meridianWith } from "./meridian.node.ts";
 import { NGINX_PACKAGES, type Nginx, startNginx } from "./nginx.node.ts";
-import { recipeConfiguration } from "./recipes.node.ts";
+import { staticSiteConfiguration } from "./recipes.node.ts";
 import { bothWays, openBrowser, type Ways } from "./visitors.node.ts";
 
 await requirePackages(NGINX_PACKAGES);
@@ -71,7 +71,7 @@ const download = (
 
 describe.each<[name: string, start: typeof meridianBefore]>([
   ["what init --cache-pages writes", (site, port) => meridianBefore(site, port, ["--cache-pages"])],
-  ["the recipe", (site, port) => meridianWith(recipeConfiguration("A static site", site), port)],
+  ["the recipe", (site, port) => meridianWith(staticSiteConfiguration(site), port)],
 ])("with %s", (_name, startMeridian) => {
   let nginx: Nginx;
   let cdn: Meridian;

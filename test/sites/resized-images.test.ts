@@ -2,16 +2,15 @@
 // Chromium also draws the originals: JPEG files of many translucent shapes, 2,400 pixels wide.
 
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { runInNewContext } from "node:vm";
 import type { Browser } from "playwright-core";
 import { beforeAll, expect, test } from "vitest";
 import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
-import { ROOT } from "../tidy/source-tree.ts";
+import { readPage } from "../manual/whole-configurations.ts";
 import { openBrowser } from "./visitors.node.ts";
 
-const guide = readFileSync(`${ROOT}docs/guide/images.md`, "utf8");
+const guide = readPage("docs/guide/images.md");
 const codeIn = (language: string): string => guide.split(`\`\`\`${language}\n`)[1].split("```")[0];
 const NAMES = ["sencha.jpg", "assam.jpg", "oolong.jpg"];
 

@@ -1,18 +1,19 @@
 // The guide's password for staging, with Chromium and the tools. Chromium finds names below `localhost` by itself.
 
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
+import { readPage } from "../manual/whole-configurations.ts";
 import { ROOT } from "../tidy/source-tree.ts";
 import { run } from "./program.node.ts";
 import { openBrowser } from "./visitors.node.ts";
 
 const STAGING_PASSWORD = "grüner:tee";
-const guide = readFileSync(`${ROOT}docs/guide/site-rules.md`, "utf8").split("## Put a password on staging")[1];
+const guide = readPage("docs/guide/site-rules.md").split("## Put a password on staging")[1];
 
 const credentials = new Set<string | undefined>();
 const site = createServer(({ headers }, response) => {

@@ -9,7 +9,7 @@ import { buffer } from "node:stream/consumers";
 import { runInNewContext } from "node:vm";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startCdn } from "../fixtures/cluster.node.ts";
-import { ROOT } from "../tidy/source-tree.ts";
+import { readPage } from "../manual/whole-configurations.ts";
 import { requirePackages } from "./debian.node.ts";
 import { freePorts } from "./meridian.node.ts";
 import { NGINX_PACKAGES, startNginx } from "./nginx.node.ts";
@@ -18,7 +18,7 @@ import { run } from "./program.node.ts";
 await requirePackages([...NGINX_PACKAGES, "ffmpeg"]);
 
 const PLAYLIST = "/films/tea.m3u8";
-const guide = await readFile(`${ROOT}docs/guide/video.md`, "utf8");
+const guide = readPage("docs/guide/video.md");
 const [, routes] = /^## Serve films.*?routes: (.*?^ {2}\])/ms.exec(guide) ?? [];
 
 /** The checksum of all frames. */

@@ -22,6 +22,7 @@ import {
 import { asWritten } from "../../../control-plane/operations/written-settings.ts";
 import { chooseRoute } from "../../../edge/route/protected-route.ts";
 import { passwordsAt } from "../../../edge/route/route-password.ts";
+import { readPages } from "../../manual/whole-configurations.ts";
 import { readTree } from "../../tidy/source-tree.ts";
 
 type Route = { readonly name: string; readonly actions?: object; readonly [setting: string]: unknown };
@@ -394,7 +395,7 @@ function exportOf(text: string): object {
 }
 
 test("every configuration of the manual and the examples loads, also with a password for staging", () => {
-  const blocks = readTree(".md").flatMap(({ text }) => [...text.matchAll(/^```ts\n(.*?)^```/gms)]);
+  const blocks = readPages().flatMap(({ text }) => [...text.matchAll(/^```ts\n(.*?)^```/gms)]);
   const files = readTree(".config.ts").filter(({ path }) => path.startsWith("config/"));
   const examples = files.flatMap(({ text }) => (text.includes('from "meridian"') ? [exportOf(text)] : []));
   expect(examples.length).toBeGreaterThanOrEqual(3);
