@@ -1,4 +1,4 @@
-// The guide's table of default TTLs, and the FAQ's answer, say what the cache decides for each kind of response.
+// The guide's table of default TTLs says what the cache decides for each kind of response.
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
@@ -8,7 +8,7 @@ import { ROOT } from "../tidy/source-tree.ts";
 type Sent = Record<string, string>;
 
 const DAY = 86_400;
-const guide = readFileSync(`${ROOT}docs/guide/how-caching-works.md`, "utf8");
+const guide = readFileSync(`${ROOT}docs/guide/caching.md`, "utf8");
 const section = guide.split(/^## /m).find((text) => text.startsWith("What is cached")) ?? "";
 const [, ...rows] = [...section.matchAll(/^\| (.+) \| (.+) \| (.+) \|$/gm)].map(
   ([, kind = "", ttl = "", setting = ""]) => ({ kind, ttl, setting: /`ttl\.(\w+)`/.exec(setting)?.[1] }),
@@ -77,10 +77,3 @@ test("a young file gets the TTL of the guide's example", () => {
   expect(freshSeconds(file("image/png", Number(hours) * 3600))).toBe(Number(minutes) * 60);
 });
 
-test("the FAQ gives the same default TTLs", () => {
-  const faq = readFileSync(`${ROOT}docs/guide/faq.md`, "utf8");
-  const [, media = "", others = ""] = /default TTL\? \|.*?images, fonts and video (.*?), and its (.*)/.exec(faq) ?? [];
-  expect([secondsIn(media), secondsIn(others)]).toEqual(
-    ["image/png", "text/html"].map((type) => freshSeconds(file(type))),
-  );
-});

@@ -57,7 +57,7 @@ const CAUSE_SECTIONS: Readonly<Record<string, CauseTexts>> = {
 
 const INTRODUCTION = `Look up the \`code\` of an [error](#errors), or the cause of a [miss](#causes-of-misses). To start from a symptom, see
 [Troubleshooting](../guide/troubleshooting.md). The control API has [errors of its own](api.md#errors).
-[How caching works](../guide/how-caching-works.md) explains *edge*, *shard* and *shield*.`;
+[The guide](../guide/caching.md#terms) explains *edge*, *shard* and *shield*.`;
 
 const ERRORS = `Meridian's own errors have \`Content-Type: application/problem+json\`, a stable \`code\` in the body, and a
 \`Proxy-Status\` header. They are never cached. Any other error comes from your origin. For a 403, 429 or 5xx, browsers get
@@ -120,7 +120,7 @@ const USUAL_CAUSES: Readonly<Record<string, string>> = {
   "detail=scout":
     "Request it twice more. Each query makes a new URL, unless you [ignore the parameter](caching.md#ignore-a-query-parameter).",
   "detail=method": "",
-  "detail=no-freshness": "Visitors with a session need a TTL for files too. See [Choose what is cached](caching.md).",
+  "detail=no-freshness": "Visitors with a session need a TTL for files too. See [what is cached](caching.md#what-is-cached).",
   "detail=private": BY_ORIGIN,
   "detail=no-store": BY_ORIGIN,
   "detail=form-token": "",
@@ -162,7 +162,7 @@ export function errorsPage(): string {
   );
   const images = [
     "## Original images",
-    "If a route with [`images`](images.md) serves the original, `Cache-Status` has the reason after `meridian-image;detail=`. `explain` shows it too.",
+    "If a route with [`images`](../guide/images.md) serves the original, `Cache-Status` has the reason after `meridian-image;detail=`. `explain` shows it too.",
     table(
       ["reason", "meaning and remedy"],
       Object.entries<CauseTexts[string]>(IMAGE_REASONS).map(([name, { text, advice = "" }]) => [
