@@ -61,7 +61,7 @@ const INTRODUCTION = `Look up the \`code\` of an [error](#errors), or the cause 
 
 const ERRORS = `Meridian's own errors have \`Content-Type: application/problem+json\`, a stable \`code\` in the body, and a
 \`Proxy-Status\` header. They are never cached. Any other error comes from your origin. For a 403, 429 or 5xx, browsers get
-a short page with the code. A route's [\`errorPages\`](routes.md#error-pages) replace the body.`;
+a short page with the code. A route's [\`errorPages\`](../guide/site-rules.md#show-your-own-error-page) replace the body.`;
 
 const CAUSES = `\`npx meridian top\` counts misses by these causes. \`Cache-Status\` shows the cause in \`detail\`, or in \`fwd\` if there is no \`detail\`.
 \`new\` and \`query\` both appear as \`fwd=uri-miss\`. A few causes, such as \`at-shield\` and \`origin-error\`, appear only in \`top\`.
