@@ -4,6 +4,7 @@
 import { readFileSync } from "node:fs";
 import { CAMPAIGN_PARAMETERS } from "../../config/schema/campaign-parameters.ts";
 import { ROOT, readTree } from "../tidy/source-tree.ts";
+import { MIGRATED_SITES } from "./migrated-sites.ts";
 
 const EXCERPT = /^```ts\n\/\/ In meridian\.config\.ts\n(.*?)^```/gms;
 
@@ -33,6 +34,15 @@ const completed = (page: string): string =>
 /** The text of a page, with a whole file in place of each excerpt of a configuration. */
 export const readPage = (path: string): string => completed(readFileSync(ROOT + path, "utf8"));
 
-/** All Markdown files, completed as by `readPage`. */
+/** The page on migration, with the site that stands for each table below its heading. */
+const withMigratedSites = (page: string): string =>
+  page.replaceAll(/^## (.+)\n/gm, (line, heading: string) =>
+    heading in MIGRATED_SITES ? `${line}\`\`\`ts\n// In meridian.config.ts${MIGRATED_SITES[heading]}\`\`\`\n` : line,
+  );
+
+/** All Markdown files, completed as by `readPage`, and with the migrated sites. */
 export const readPages = (): { readonly path: string; readonly text: string }[] =>
-  readTree(".md").map(({ path, text }) => ({ path, text: completed(text) }));
+  readTree(".md").map(({ path, text }) => ({
+    path,
+    text: completed(path === "docs/reference/migration.md" ? withMigratedSites(text) : text),
+  }));
