@@ -76,4 +76,3 @@ test("a young file gets the TTL of the guide's example", () => {
   const [, hours, minutes] = /changed (\d+) hours ago is cached for (\d+) minutes/.exec(section) ?? [];
   expect(freshSeconds(file("image/png", Number(hours) * 3600))).toBe(Number(minutes) * 60);
 });
-

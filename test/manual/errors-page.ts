@@ -120,7 +120,8 @@ const USUAL_CAUSES: Readonly<Record<string, string>> = {
   "detail=scout":
     "Request it twice more. Each query makes a new URL, unless you [ignore the parameter](caching.md#ignore-a-query-parameter).",
   "detail=method": "",
-  "detail=no-freshness": "Visitors with a session need a TTL for files too. See [what is cached](caching.md#what-is-cached).",
+  "detail=no-freshness":
+    "Visitors with a session need a TTL for files too. See [what is cached](caching.md#what-is-cached).",
   "detail=private": BY_ORIGIN,
   "detail=no-store": BY_ORIGIN,
   "detail=form-token": "",

@@ -20,7 +20,7 @@ actions: {
   response: { set: { "X-Frame-Options": "DENY" }, remove: ["X-Powered-By"] },
 },
 `,
-  "Fastly": `
+  Fastly: `
 origins: { site: { url: "https://origin.example.com", shield: "weur" } },
 routes: [
   {
@@ -32,7 +32,7 @@ routes: [
   },
 ],
 `,
-  "Varnish": `
+  Varnish: `
 origins: {
   site: { url: "https://a.example.com", place: "weur", checkPath: "/health", backups: ["second"] },
   second: { url: "https://b.example.com" },
@@ -48,7 +48,7 @@ routes: [
   },
 ],
 `,
-  "nginx": `
+  nginx: `
 routes: [
   { name: "api", match: { paths: ["/api/*"] }, origin: "site", mode: "bypass" },
   {

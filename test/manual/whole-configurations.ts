@@ -16,8 +16,8 @@ const MEMBERS = {
 };
 
 function wholeFile(excerpt: string): string {
-  const kept = Object.entries(MEMBERS).filter(([name]) => !new RegExp(`^${name}: `, "m").test(excerpt));
-  const members = [...kept.map(([name, value]) => `${name}: ${value},`), ...excerpt.trimEnd().split("\n")];
+  const unchanged = Object.entries(MEMBERS).filter(([name]) => !new RegExp(`^${name}: `, "m").test(excerpt));
+  const members = [...unchanged.map(([name, value]) => `${name}: ${value},`), ...excerpt.trimEnd().split("\n")];
   return [
     "// meridian.config.ts",
     'import { defineConfig } from "meridian";',

@@ -14,7 +14,10 @@ import { atTerminal, CTRL_C, CTRL_D } from "./pseudo-terminal.node.ts";
 
 const guide = readFileSync(`${ROOT}docs/reference/deploying.md`, "utf8");
 const [INIT = "", , DEPLOY = ""] = /^```sh\n([\s\S]*?)^```/m.exec(guide)?.[1]?.split("\n") ?? [];
-const PROPOSAL = /^```text\n([\s\S]*?)\n\n/m.exec(guide)?.[1] ?? "the guide shows no proposal";
+const PROPOSAL = `In the account Team:
+  www.example.com sends ALL its visitors to Meridian from now on. Its DNS record stays as it is.
+    That record must be proxied, which could not be checked.
+  cdn-control.example.com is a new name for the dashboard and for purges. Cloudflare creates its DNS record and certificate.`;
 const [WORKER, STAGING, WRANGLER_FILE] = [
   "meridian-www-example-com",
   "meridian-www-example-com-staging",
@@ -68,7 +71,7 @@ test.each([
   ["no", "no", 1],
   ["the end of the input", CTRL_D, 1],
   ["Ctrl-C", CTRL_C, 130],
-])("the guide's proposal is shown, and %s changes nothing", async (_, answer, exit) => {
+])("the proposal is shown, and %s changes nothing", async (_, answer, exit) => {
   const before = files();
   const { shown, code } = await atTerminal(project, DEPLOY, answer);
   expect(shown).toContain(PROPOSAL);

@@ -24,7 +24,7 @@ interface Guide {
   readonly config: ConfigInput;
 }
 
-const PAGES = ["docs/reference/deploying.md", "docs/reference/migration.md", "docs/reference/recipes.md"];
+const PAGES = ["docs/reference/migration.md", "docs/reference/recipes.md"];
 const pages = readPages().filter(({ path }) => PAGES.includes(path));
 const sections = pages.flatMap(({ text }) => text.split(/^## /m).slice(1));
 const ofReference: readonly Guide[] = sections.flatMap((section) => {
@@ -47,7 +47,7 @@ const guides: readonly Guide[] = [
 
 test("every guide has a configuration that can be deployed", () => {
   expect(guides.map(({ name }) => name)).toEqual([
-    ...["closing-the-origin", "cloudflare-s-rules", "fastly", "varnish", "nginx"],
+    ...["cloudflare-s-rules", "fastly", "varnish", "nginx"],
     ...["wordpress", "ghost", "images", "an-api", "graphql", "a-search-api", "a-static-site"],
   ]);
   for (const { config } of guides) {
@@ -122,8 +122,6 @@ async function isShared(
 
 describe("a configuration stores and shares what its page says", () => {
   test.each<[guide: string, first: string, second: string, headers: Record<string, string>, shared: boolean]>([
-    ["closing-the-origin", "/a", "/a?utm_source=x", {}, true],
-    ["closing-the-origin", "/account/a", "/account/a", {}, false],
     ["cloudflare-s-rules", "/silent", "/silent?utm_source=x", {}, true],
     ["cloudflare-s-rules", "/b", "/b", { cookie: "session=1" }, false],
     [

@@ -55,7 +55,7 @@ export const variantOf = (site: Site, request: Request): string =>
 /**
  * Only visits with the same result can count on each other's scouts and fills. A login form clears the URL to which it
  * redirects (docs/reference/caching.md, "Other methods"). The sender's region then bypasses the shield for a moment
- * (edge/README.md, "Terms": "unshielded"), so each region may have to learn and fill that URL by itself.
+ * (docs/internals/architecture.md, "Glossary": "unshielded"), so each region may have to learn and fill that URL by itself.
  */
 export function fillGroupOf({ site, exchanges }: Run, { step, visitor, request }: Exchange): string {
   const clears = (one: Exchange): boolean =>
