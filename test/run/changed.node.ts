@@ -1,5 +1,4 @@
 // `npm run test:changed`: checks the types, the style of the changed files, and runs the unit tests of their folders.
-// `--slow` runs `npm test`, all slow units, and the slow tests and the mutants that belong to the changed files.
 // A change is everything that differs from the commit where this branch left its upstream or `main`, committed or not.
 
 import { execFileSync, spawnSync } from "node:child_process";
@@ -7,13 +6,10 @@ import { existsSync, watch } from "node:fs";
 import { dirname, join } from "node:path";
 import { parseArgs } from "node:util";
 import { ROOT, readTree } from "../tidy/source-tree.ts";
-import { kindOf } from "./kinds.ts";
-import { runInLanes } from "./lanes.node.ts";
-import { quickTestsFor, slowTestsFor } from "./selection.ts";
+import { testsFor } from "./selection.ts";
 
-const USAGE = `Usage: npm run test:changed -- [--slow | --watch | --format] [--since COMMIT] [--list]
+const USAGE = `Usage: npm run test:changed -- [--watch | --format] [--since COMMIT] [--list]
 
-  --slow          run npm test, the slow units, and the scenarios and proofs for the changed folders
   --watch         check each file when it is saved, until Ctrl-C
   --format        only format and lint the changed files, as npm run format does
   --since COMMIT  test what has changed since this commit (default: the upstream branch, or else main)
@@ -36,11 +32,11 @@ function refuse(problem: string): never {
   process.exit(2);
 }
 
-function readOptions(): { since?: string } & Partial<Record<"slow" | "watch" | "format" | "list" | "help", boolean>> {
+function readOptions(): { since?: string } & Partial<Record<"watch" | "format" | "list" | "help", boolean>> {
   const flag = { type: "boolean" } as const;
   try {
     return parseArgs({
-      options: { since: { type: "string" }, slow: flag, watch: flag, format: flag, list: flag, help: flag },
+      options: { since: { type: "string" }, watch: flag, format: flag, list: flag, help: flag },
     }).values;
   } catch (error) {
     return refuse((error as Error).message);
@@ -66,22 +62,14 @@ function checkStyle(changed: readonly string[], ...flags: readonly string[]): bo
 }
 
 /** Runs every check, also after one has failed, and returns whether all have passed. */
-function checkQuickly(changed: readonly string[]): boolean {
-  const tests = quickTestsFor(changed, readTree(".ts"));
+function checkAll(changed: readonly string[]): boolean {
+  const tests = testsFor(changed, readTree(".ts"));
   const vitest = ["run", "--config", "test/vitest.config.ts", "--reporter", "minimal"];
   return ![
     succeeds("npm", "run", "-s", "types"),
     checkStyle(changed),
     succeeds("vitest", ...vitest, ...tests.map((path) => ROOT + path)),
   ].includes(false);
-}
-
-async function checkSlowly(changed: readonly string[], slow: readonly string[]): Promise<number> {
-  if (!succeeds("npm", "test")) return 1;
-  if (slow.some((path) => kindOf(path) === "sites") && !succeeds("npm", "run", "setup:sites")) return 1;
-  // test/sim/mutants.test.ts selects its mutants by this variable.
-  process.env.MERIDIAN_CHANGED_FOLDERS = [...new Set(changed.map(dirname))].join();
-  return slow.length > 0 ? runInLanes(slow) : 0;
 }
 
 /** Watches the folders that git knows, and so not the packages of the sites. Saves during a check cause the next one. */
@@ -93,7 +81,7 @@ function checkOnSave(): void {
     saved.clear();
     if (changed.length === 0) return;
     console.log(`\nChecking ${changed.join(", ")}`);
-    console.log(checkQuickly(changed) ? "Passed." : "FAILED.");
+    console.log(checkAll(changed) ? "Passed." : "FAILED.");
   };
   const files = pathsIn(git("ls-files", "--cached", "--others", "--exclude-standard", "-z", ...FOLDERS));
   for (const folder of new Set(files.map(dirname).filter((one) => existsSync(ROOT + one)))) {
@@ -108,17 +96,16 @@ function checkOnSave(): void {
 
 const { since = ["@{upstream}", "main"].find(isCommit) ?? "HEAD", ...options } = readOptions();
 if (!isCommit(since)) refuse(`"${since}" is no commit of this repository.`);
-if (options.watch && (options.slow || options.list)) refuse("--watch cannot be combined with --slow or --list.");
+if (options.watch && options.list) refuse("--watch cannot be combined with --list.");
 
 if (options.help) console.log(USAGE);
 else if (options.watch) checkOnSave();
 else if (options.format) process.exitCode = checkStyle(changedSince(since), "--write") ? 0 : 1;
 else {
   const changed = changedSince(since);
-  const tests = (options.slow ? slowTestsFor : quickTestsFor)(changed, readTree(".ts"));
+  const tests = testsFor(changed, readTree(".ts"));
   const summary = `Files changed since ${since}: ${changed.length}. Test files for them: ${tests.length}.`;
   console.log(changed.length === 0 ? `${summary} --since names an earlier commit.` : summary);
   if (options.list) console.log(tests.join("\n"));
-  else if (options.slow) process.exitCode = await checkSlowly(changed, tests);
-  else process.exitCode = checkQuickly(changed) ? 0 : 1;
+  else process.exitCode = checkAll(changed) ? 0 : 1;
 }

@@ -1,20 +1,17 @@
 // Each mutant lacks one safety mechanism, and the check that is there for that mechanism must notice it: in a run of the
 // simulator, and in the small cases that name it. A crash or another check's finding does not count.
-// With MERIDIAN_CHANGED_FOLDERS, such as `edge/shard,control-plane/hub`, only the mutants below those folders run.
 
 import { afterAll, expect, test } from "vitest";
 import { CASES } from "./cases.ts";
 import { catchMutant, recordedSeeds } from "./catching-seeds.node.ts";
 import { MUTANTS, type Mutant } from "./mutants.ts";
 import { Runner } from "./runner.node.ts";
-import { allTags, mutantsBelow } from "./tags.node.ts";
 
-const selected = mutantsBelow(allTags(), process.env.MERIDIAN_CHANGED_FOLDERS?.split(",") ?? ["test/sim"]);
 const recorded = recordedSeeds();
 const runner = new Runner();
 afterAll(() => runner.close());
 
-for (const mutant of MUTANTS.filter(({ name, caughtWithin }) => selected.has(name) && caughtWithin > 0)) {
+for (const mutant of MUTANTS.filter(({ caughtWithin }) => caughtWithin > 0)) {
   test(`${mutant.check} catches ${mutant.name}: ${mutant.breaks}`, async () => {
     const found = await catchMutant(runner, mutant, recorded[mutant.name]);
     expect(found?.check, `not caught within ${mutant.caughtWithin} seeds`).toBe(mutant.check);

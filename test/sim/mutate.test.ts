@@ -6,7 +6,7 @@ import { CASES } from "./cases.ts";
 import { type Change, MUTANTS, MUTATIONS } from "./mutants.ts";
 import { mutatedFile } from "./mutate.node.ts";
 import { mutated, SWITCH, withSwitches } from "./mutate.ts";
-import { allTags, mutantsBelow, sourceOf, tagOf, tagsIn } from "./tags.node.ts";
+import { allTags, sourceOf, tagOf, tagsIn } from "./tags.node.ts";
 
 describe("tags and mutants belong together", () => {
   test("each tag has exactly one place, and each mutant exactly one tag", () => {
@@ -43,25 +43,6 @@ describe("tags and mutants belong together", () => {
     const names = new Set(MUTANTS.map(({ name }) => name));
     expect(MUTANTS.filter(({ name, caughtWithin }) => caughtWithin === 0 && !byOrder.has(name))).toEqual([]);
     expect([...byOrder].filter((name) => !names.has(name))).toEqual([]);
-  });
-});
-
-describe("changed folders select", () => {
-  const TAGS = [
-    { name: "of-shard", file: "edge/shard/fill/fill.ts" },
-    { name: "of-sharing", file: "edge/sharing/learn.ts" },
-    { name: "of-hub", file: "control-plane/hub/hub.ts" },
-  ];
-  test.each([
-    [
-      ["edge/shard", "control-plane/hub/"],
-      ["of-shard", "of-hub"],
-    ],
-    [["edge/shar", "docs", ""], []],
-    [["test/sim"], ["of-shard", "of-sharing", "of-hub"]],
-    [["test/sim/checks"], ["of-shard", "of-sharing", "of-hub"]],
-  ])("with %j the mutants %j", (folders, names) => {
-    expect([...mutantsBelow(TAGS, folders)]).toEqual(names);
   });
 });
 

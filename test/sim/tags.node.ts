@@ -46,17 +46,6 @@ export function allTags(): readonly Tag[] {
   return tags;
 }
 
-/** The mutants whose tags lie below one of these folders, relative to the root. The simulator's own folder selects all. */
-export function mutantsBelow(
-  among: readonly Pick<Tag, "name" | "file">[],
-  folders: readonly string[],
-): ReadonlySet<string> {
-  const prefixes = folders.map((folder) => folder.replace(/\/?$/, "/"));
-  const isAll = prefixes.some((prefix) => prefix.startsWith("test/sim/"));
-  const below = among.filter(({ file }) => isAll || prefixes.some((prefix) => file.startsWith(prefix)));
-  return new Set(below.map(({ name }) => name));
-}
-
 /** The tag of a mutant. Throws unless exactly one tag has its name. */
 export function tagOf(name: string): Tag {
   const named = allTags().filter((tag) => tag.name === name);
