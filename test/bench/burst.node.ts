@@ -1,5 +1,5 @@
-// `npm run bench -- burst`: one page's eleven hits at once, on a newly started run, beside a bare Worker. Unlike
-// `door`, it measures code that the compilers have not optimized yet, and connections that have paused. Checkouts
+// `npm run bench -- burst`: one page's eleven hits at once, on a newly started run, beside a bare Worker. It
+// measures code that the compilers have not optimized yet, and connections that have paused. Checkouts
 // alternate by whole runs, so each is equally new. A wrong response fails the run, and a time never does.
 
 import { setTimeout } from "node:timers/promises";

@@ -3,7 +3,7 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -22,7 +22,6 @@ export interface LocalRun {
   readonly token: string;
   /** The launcher, and the processes that it has started and that are still running. */
   readonly processes: readonly Process[];
-  readonly startMillis: number;
   stop(): Promise<void>;
 }
 
@@ -55,7 +54,6 @@ export async function startLocalRun(
   const state = join(folder, "state");
   const own = ["--port", `${ports.frontDoor}`, "--state", state, "--config", config];
   const main = checkout === undefined ? moduleFile(MAIN) : join(checkout, MAIN);
-  const startedAt = performance.now();
   const launcher = spawn(process.execPath, [main, "up", ...own, ...options], {
     stdio: ["ignore", "pipe", "inherit"],
   });
@@ -70,7 +68,6 @@ export async function startLocalRun(
   return {
     ports,
     configFile: config,
-    startMillis: performance.now() - startedAt,
     token: await new StateFolder(state).token(),
     processes: (await listProcesses()).filter(({ pid, parent }) => pid === launcher.pid || parent === launcher.pid),
     async stop() {
@@ -79,11 +76,6 @@ export async function startLocalRun(
       await rm(folder, { recursive: true, force: true });
     },
   };
-}
-
-/** A process's memory in MiB. Pages that several processes share are divided among them (PSS). */
-export async function memoryOf({ pid }: Process): Promise<number> {
-  return Number(/^Pss:\s+(\d+)/m.exec(await readFile(`/proc/${pid}/smaps_rollup`, "utf8"))?.[1]) / 1024;
 }
 
 /** Whether a process is a region's. */
