@@ -1,15 +1,14 @@
 // The bundles that scenarios share are reused, but never outdated.
 
 import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { bundleOnce } from "./fixtures/bundle-once.node.ts";
+import { temporaryFolder } from "./fixtures/scoped.node.ts";
 
 /** An entry that imports a word from its own folder, and one from another folder. */
 function project() {
-  const root = mkdtempSync(join(tmpdir(), "meridian-"));
-  onTestFinished(() => rmSync(root, { recursive: true }));
+  const root = temporaryFolder();
   const source = mkdtempSync(join(root, "source-"));
   const entry = join(source, "entry.js");
   const [inside, outside] = [join(source, "inside.js"), join(root, "outside.js")];

@@ -5,12 +5,12 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
-import { createServer, get, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import { get, type ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { navigationHeaders } from "../fixtures/browser-headers.ts";
+import { startServer } from "../fixtures/local-server.node.ts";
 
 const FRESH = { "content-type": "text/html", "cache-control": "max-age=600" };
 const whole = (length: number) => (response: ServerResponse) =>
@@ -105,13 +105,12 @@ async function measure(): Promise<void> {
     process.exit(values.help ? 0 : 2);
   }
   let fetches = 0;
-  const origin = createServer((request, response) => {
+  const origin = await startServer((request, response) => {
     const page = PAGES[request.url?.split("/")[1] ?? ""];
     if (page === undefined) return void response.end();
     fetches += 1;
     setTimeout(page, Number(values["origin-ms"]), response);
   });
-  await once(origin.listen(0, "127.0.0.1"), "listening");
   const { startCdn } = await import("../fixtures/cluster.node.ts");
   const cdn = await startCdn({
     frontDoor: Number(values.port),
@@ -119,7 +118,7 @@ async function measure(): Promise<void> {
     waits: "by-faults",
     onEvent: (event) => event.kind === "notice" && console.log(event.text),
     input: {
-      origins: { site: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}` } },
+      origins: { site: { url: origin.url } },
       regions: { weur: { shards: Number(values.shards) } },
       routes: [
         { name: "no-copies", origin: "site", match: { paths: ["/no-copies/*"] }, edgeCache: "never" },
@@ -151,8 +150,7 @@ async function measure(): Promise<void> {
   } finally {
     sender.kill();
     await cdn.end();
-    origin.closeAllConnections();
-    origin.close();
+    origin.stop();
   }
 }
 

@@ -1,15 +1,13 @@
 // `npm run bench -- disk`: what a hit costs that comes from a shard's disk, in relation to one from memory. The pages
 // of 16 KiB do not fit into the memory of the region, except for a few. Both kinds alternate.
 
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import Table from "cli-table3";
 import { Pool } from "undici";
 import { KiB } from "../../config/runtime/units.ts";
 import { subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { startCdn } from "../fixtures/cluster.node.ts";
+import { startServer } from "../fixtures/local-server.node.ts";
 import { cpuMicrosOf } from "./processor.node.ts";
 import { spreadOf } from "./ratios.ts";
 
@@ -19,19 +17,16 @@ const ROUNDS = 9;
 const CONNECTIONS = 16;
 
 const page = Buffer.alloc(16 * KiB, "x");
-const origin = createServer((_request, response) => {
+const origin = await startServer((_request, response) => {
   const headers = { "content-type": "image/png", "cache-control": "max-age=3600", "content-length": page.length };
   response.writeHead(200, headers).end(page);
 });
-origin.listen(0, "127.0.0.1");
-await once(origin, "listening");
-const { port } = origin.address() as AddressInfo;
 const cdn = await startCdn({
   regions: ["weur"],
   waits: "by-faults",
   input: {
     memoryMiB: 48,
-    origins: { site: { url: `http://127.0.0.1:${port}`, shield: "weur", maxConcurrent: 64 } },
+    origins: { site: { url: origin.url, shield: "weur", maxConcurrent: 64 } },
     // A shard writes 60 pages at once, and then a few a second.
     regions: { weur: { shards: 32 } },
     routes: [{ name: "pages", origin: "site", edgeCache: "never" }],
@@ -104,5 +99,5 @@ try {
 } finally {
   await pool.destroy();
   await cdn.end();
-  origin.close();
+  origin.stop();
 }

@@ -1,12 +1,11 @@
 // `npm run bench -- refill [ROUNDS]`: how long a purge of everything takes with a refill of 200 pages, in five regions at their
 // emulated distances. Each page was visited once in each region. Afterwards browsers request all of them again.
 
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { availableParallelism, loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { receiptSchema } from "../../control-plane/api/schemas.ts";
 import { cacheStatusOf, startCdn } from "../fixtures/cluster.node.ts";
+import { startServer } from "../fixtures/local-server.node.ts";
 
 const PAGES = Array.from({ length: 200 }, (_, index) => `/pages/${index}`);
 /** A place in each region. */
@@ -16,21 +15,19 @@ const VISITORS = 5;
 const ROUNDS = Number(process.argv[2] ?? 3);
 
 let [edition, requests] = [0, 0];
-const origin = createServer((request, response) => {
+const origin = await startServer((request, response) => {
   if (request.url?.startsWith("/pages/")) requests += 1;
   const body = `<h1>Edition ${edition}</h1>${`<p>${request.url}</p>`.repeat(1_000)}`;
   response.writeHead(200, { "content-type": "text/html", "cache-control": "public, max-age=3600" });
   setTimeout(() => response.end(body), ORIGIN_MILLIS);
 });
-await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
-const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
 const cdn = await startCdn({
   frontDoor: Number(process.env.PORT ?? 24_787),
   distances: "emulated",
   // All regions share this machine, and none must look lost when it is busy.
   waits: "endless",
   input: {
-    origins: { site: { url, place: "enam", shield: "enam" } },
+    origins: { site: { url: origin.url, place: "enam", shield: "enam" } },
     regions: { wnam: {}, enam: {}, weur: {}, apac: {}, oc: {} },
     routes: [{ name: "pages", origin: "site" }],
   },
@@ -72,5 +69,5 @@ try {
   }
 } finally {
   await cdn.end();
-  origin.close();
+  origin.stop();
 }

@@ -2,12 +2,12 @@
 // deployed script's own metrics are scraped once a minute, and real promtool runs the shipped alerts on them.
 
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { findPrometheus } from "../../control-plane/monitoring/programs.node.ts";
+import { temporaryFolder } from "../fixtures/scoped.node.ts";
 import { hang, page, WholeSite } from "./whole-site.node.ts";
 
 const promtool = findPrometheus("promtool");
@@ -60,8 +60,7 @@ function expectPages(scraped: ReadonlyMap<string, string[]>, alertsIn: (minute: 
     exp_samples: alertsIn(minute).map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
   }));
   const series = [...scraped].map(([name, values]) => ({ series: name, values: values.join(" ") }));
-  const folder = mkdtempSync(join(tmpdir(), "meridian-alerts-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   const file = join(folder, "test.json");
   const tests = [{ interval: "1m", input_series: series, promql_expr_test: checks }];
   writeFileSync(file, JSON.stringify({ rule_files: [RULES], tests }));

@@ -1,19 +1,17 @@
 // A plain `fetch` in deployed own code, with the project of scenario/own-habits/.
 
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { createServer } from "node:http";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { serve } from "../fixtures/scoped.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
 import { type Platform, SITE, startPlatform, WITHOUT_TIMEOUTS } from "./fixture/platform.node.ts";
 
-const site = createServer(({ url }, response) => response.writeHead(200, { "cache-control": "max-age=600" }).end(url));
+const site = await serve(({ url }, response) => response.writeHead(200, { "cache-control": "max-age=600" }).end(url));
 
 let platform: Platform;
 beforeAll(async () => {
-  await once(site.listen(0, "127.0.0.1"), "listening");
   const configFile = `${ROOT}test/scenario/own-habits/meridian.config.json`;
-  const url = `http://127.0.0.1:${site.address().port}`;
+  const url = site.url;
   const names = { "origin.example.com": url, [new URL(SITE).host]: url };
   platform = await startPlatform({
     entry: WITHOUT_TIMEOUTS,
@@ -22,10 +20,7 @@ beforeAll(async () => {
     names,
   });
 });
-afterAll(async () => {
-  await platform?.stop();
-  site.close();
-});
+afterAll(() => platform?.stop());
 
 test("a plain fetch of the own host has the cache and its access rules", async () => {
   await platform.store("/plain/tea");

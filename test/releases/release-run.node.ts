@@ -3,12 +3,11 @@
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
+import { startServer } from "../fixtures/local-server.node.ts";
 
 /** The value of `URL_KEY` in the run's commands. */
 export const SIGNING_SECRET = "a-key-for-recorded-signatures-only";
@@ -35,10 +34,10 @@ export async function withRun<Result>(
   const print = async (line: string): Promise<string> =>
     (await promisify(execFile)(process.execPath, [main, ...line.split(" "), "--json"], { cwd, env })).stdout.trim();
 
-  const origin = createServer((_request, response) => response.setHeader("cache-control", "max-age=60").end("a page"));
-  await once(origin.listen(0, "127.0.0.1"), "listening");
-  const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
-  const config = { origins: { a: { url } }, regions: { weur: {} }, routes: [{ name: "all", origin: "a" }] };
+  const origin = await startServer((_request, response) =>
+    response.setHeader("cache-control", "max-age=60").end("a page"),
+  );
+  const config = { origins: { a: { url: origin.url } }, regions: { weur: {} }, routes: [{ name: "all", origin: "a" }] };
   writeFileSync(join(cwd, "site.mjs"), `export default ${JSON.stringify(config)}`);
   const flags = [
     "--config",
@@ -58,7 +57,7 @@ export async function withRun<Result>(
   } finally {
     run.kill();
     await ended;
-    origin.close();
+    origin.stop();
     rmSync(cwd, { recursive: true });
   }
 }

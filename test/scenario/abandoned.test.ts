@@ -3,10 +3,11 @@
 // not a close, so each hop could fail to cancel.
 
 import { once } from "node:events";
-import { createServer, type ServerResponse } from "node:http";
-import { type AddressInfo, connect, type Socket } from "node:net";
+import type { ServerResponse } from "node:http";
+import { connect, type Socket } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
 /** The origin's open responses. Responses to `/silent/` wait for the test; all others end at once. */
 const open = new Set<ServerResponse>();
@@ -14,7 +15,7 @@ const received: string[] = [];
 /** Silent paths that the origin serves from now on. */
 const released = new Set<string>();
 const respond = (response: ServerResponse) => response.writeHead(200, { "cache-control": "max-age=600" }).end("page");
-const origin = createServer((request, response) => {
+const origin = await serve((request, response) => {
   received.push(request.url ?? "");
   if (released.has(request.url ?? "")) return void respond(response);
   if (!request.url?.startsWith("/silent/")) {
@@ -27,13 +28,9 @@ const origin = createServer((request, response) => {
 let cdn: Running;
 
 beforeAll(async () => {
-  await new Promise<void>((resolve) => {
-    origin.listen(0, "127.0.0.1", resolve);
-  });
-  const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
   cdn = await startCdn({
     input: {
-      origins: { slow: { url, shield: "enam", maxConcurrent: 3 } },
+      origins: { slow: { url: origin.url, shield: "enam", maxConcurrent: 3 } },
       regions: { weur: { shards: 1 }, enam: { shards: 1 }, apac: {} },
       routes: [
         { name: "own", origin: "slow", match: { paths: ["*/own"] }, mode: "bypass" },
@@ -42,11 +39,7 @@ beforeAll(async () => {
     },
   });
 });
-afterAll(async () => {
-  await cdn?.end();
-  origin.closeAllConnections();
-  origin.close();
-});
+afterAll(() => cdn?.end());
 
 /** Sends a request and returns the connection. Nothing reads from it. */
 function sendRequest(port: number, path: string): Socket {

@@ -1,11 +1,7 @@
 // The actions of routes in a running CDN of two regions, in front of the example shop: as clients see them, and what
 // the origin sees of them. Clients at other addresses are connections from other addresses of this machine's loopback.
 
-import { once } from "node:events";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { Agent, request, WebSocket } from "undici";
@@ -22,15 +18,14 @@ import {
   startCdn,
   type VisitInit,
 } from "../fixtures/cluster.node.ts";
+import { serve, temporaryFolder } from "../fixtures/scoped.node.ts";
 
 const KEY = "SCENARIO_URL_KEY";
 const { publicKey, privateKey } = await generateKeyPair("ES256", { extractable: true });
 const keySet = JSON.stringify({ keys: [{ ...(await exportJWK(publicKey)), kid: "1", alg: "ES256" }] });
 /** An identity provider: it publishes its key, and signs tokens for the site `shop`. */
-const provider = createServer((_, response) => response.end(keySet)).listen(0, "127.0.0.1");
-await once(provider, "listening");
-const { port: keysPort } = provider.address() as AddressInfo;
-const ISSUER = { issuer: "https://login.example", audience: "shop", keys: `http://127.0.0.1:${keysPort}/jwks.json` };
+const provider = await serve((_, response) => response.end(keySet));
+const ISSUER = { issuer: "https://login.example", audience: "shop", keys: `${provider.url}/jwks.json` };
 const tokenFor = (claims: Record<string, unknown>): Promise<string> =>
   new SignJWT({ iss: ISSUER.issuer, aud: ISSUER.audience, ...claims })
     .setProtectedHeader({ alg: "ES256", kid: "1" })
@@ -132,19 +127,16 @@ const input = defineConfig({
 });
 
 let cdn: Running;
-let stateFolder: string;
+const stateFolder = temporaryFolder();
 const elsewhere = new Agent({ localAddress: "127.0.0.2" });
 beforeAll(async () => {
   process.env[KEY] = "a secret of the scenario";
-  stateFolder = await mkdtemp(join(tmpdir(), "meridian-actions-"));
   cdn = await startCdn({ input, stateFolder });
 });
 afterAll(async () => {
   delete process.env[KEY];
-  provider.close();
   await elsewhere.destroy();
   await cdn?.end();
-  await rm(stateFolder, { recursive: true, force: true });
 });
 
 /** Sends a request to the front door from another address. */

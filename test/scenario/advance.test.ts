@@ -2,8 +2,6 @@
 // begins after the advances of those before, while the clocks of the test and of its origin stay.
 
 import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { exportJWK, generateKeyPair, SignJWT } from "jose";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { millis } from "../../config/runtime/units.ts";
@@ -17,6 +15,7 @@ import {
   regionOf,
   startCdn,
 } from "../fixtures/cluster.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
 const [HOUR, DAY, YEAR] = [3_600, 86_400, 365 * 86_400];
 /** A visitor of each region. The shield is in enam. */
@@ -28,10 +27,10 @@ const keySet = JSON.stringify({ keys: [{ ...(await exportJWK(publicKey)), alg: "
 /** What the origin's pages say. */
 let edition = "";
 /** The query of a path lists its response's headers. */
-const origin = createServer((request, response) => {
+const origin = await serve((request, response) => {
   const { pathname, searchParams } = new URL(request.url ?? "", "http://origin");
   if (pathname === "/keys") return void response.end(keySet);
-  if (pathname === "/held") return void origin.emit("held", response);
+  if (pathname === "/held") return void origin.server.emit("held", response);
   response.sendDate = pathname !== "/undated";
   response.writeHead(200, { "content-type": "text/html", ...Object.fromEntries(searchParams) }).end(edition);
 });
@@ -47,8 +46,7 @@ async function pass(seconds: number): Promise<void> {
 }
 
 beforeAll(async () => {
-  await once(origin.listen(0, "127.0.0.1"), "listening");
-  const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
+  const url = origin.url;
   const jwt = { issuer: "https://login.example", audience: "site", keys: `${url}/keys` };
   const rateLimit = { requests: 1, perSeconds: HOUR };
   cdn = await startCdn({
@@ -64,10 +62,7 @@ beforeAll(async () => {
     },
   });
 });
-afterAll(async () => {
-  await cdn?.end();
-  origin.close();
-});
+afterAll(() => cdn?.end());
 
 /** Has both regions store the edition "old", and then publishes "new". */
 async function store(path: string): Promise<void> {
@@ -152,7 +147,7 @@ test("a purge completes right after an advance, and its settle time passes with 
 
 test("an advance waits for a fill under way, which would otherwise time out", async () => {
   const visit = cdn.visit("/held", GERMANY);
-  const [held] = await once(origin, "held");
+  const [held] = await once(origin.server, "held");
   const passing = pass(HOUR);
   // Each of these takes about as long as a step of the advance.
   for (let call = 0; call < 5; call += 1) await cdn.api("/v1/health");

@@ -3,30 +3,28 @@
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
-import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { FakeApi, RECEIPT, REGION_LIST } from "../control-plane/cli/fake-api.ts";
+import { temporaryFolder } from "../fixtures/scoped.node.ts";
 
 const run = promisify(execFile);
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 const PACKAGE = `${ROOT}control-plane/client`;
 
-let folder: string;
+const folder = temporaryFolder();
 beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), "meridian-package-"));
   const options = { cwd: folder };
   await run("npm", ["pack", PACKAGE, "--pack-destination", folder], options);
   const tarball = readdirSync(folder).find((name) => name.endsWith(".tgz")) as string;
   writeFileSync(join(folder, "package.json"), '{ "private": true, "type": "module" }');
   await run("npm", ["install", "--offline", "--no-audit", "--no-fund", `./${tarball}`], options);
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const LINES = [
   { kind: "began", urls: 1, regions: 2, visits: 2 },

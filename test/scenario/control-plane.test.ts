@@ -2,9 +2,6 @@
 // requests, whether counts are written, and what remains after the process has ended.
 
 import { createHash } from "node:crypto";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { convertV4MiniflareOptions, Miniflare } from "miniflare";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -14,9 +11,10 @@ import { API_REQUEST_BURST } from "../../control-plane/api/access/admission.work
 import { receiptSigner } from "../../control-plane/api/purges/receipt-signer.worker.ts";
 import { bundleWorker, COMPATIBILITY } from "../../control-plane/local/bundle/bundle.node.ts";
 import { checkSignature } from "../../control-plane/operations/receipt-signature.node.ts";
+import { temporaryFolder } from "../fixtures/scoped.node.ts";
 
 const TOKEN = "scenario-admin-token";
-const folder = mkdtempSync(join(tmpdir(), "meridian-control-"));
+const folder = temporaryFolder();
 const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
 let script = "";
 let miniflare: Miniflare;
@@ -65,10 +63,7 @@ beforeAll(async () => {
   script = await bundleWorker(fileURLToPath(new URL("./control-plane/entry.worker.ts", import.meta.url)));
   miniflare = start();
 });
-afterAll(async () => {
-  await miniflare?.dispose();
-  rmSync(folder, { recursive: true, force: true });
-});
+afterAll(() => miniflare?.dispose());
 
 describe("the control API in workerd", () => {
   test("is healthy, and serves its page with a policy of its own", async () => {

@@ -1,18 +1,17 @@
 // Requests in which no cache takes part go from the edge straight to the origin, in the real runtime: which objects are
 // called, and that a client that writes and then reads never gets the old response.
 
-import { once } from "node:events";
-import { createServer, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { ServerResponse } from "node:http";
 import type { Miniflare } from "miniflare";
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { rudeHeaders } from "../fixtures/rude-errors.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 import { launchScript } from "../fixtures/whole-script.node.ts";
 
 let version = 1;
 /** POSTs to `/held` that wait for `release`. */
 const held: ServerResponse[] = [];
-const origin = createServer(async (request, response) => {
+const origin = await serve(async (request, response) => {
   if (request.method === "GET") {
     response.writeHead(200, { "cache-control": "max-age=3600" }).end(`version ${version}`);
     return;
@@ -29,10 +28,8 @@ const origin = createServer(async (request, response) => {
 let miniflare: Miniflare;
 let door: URL;
 beforeAll(async () => {
-  origin.listen(0, "127.0.0.1");
-  await once(origin, "listening");
   miniflare = await launchScript(new URL("./objects/recorded.worker.ts", import.meta.url), {
-    origins: { shop: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}`, shield: "enam" } },
+    origins: { shop: { url: origin.url, shield: "enam" } },
     regions: { weur: { shards: 2 }, enam: { shards: 1 }, apac: { shards: 1 } },
     routes: [
       { name: "live", origin: "shop", match: { paths: ["/live/*"] }, mode: "bypass" },
@@ -45,11 +42,7 @@ beforeAll(async () => {
   // The second request ends only after the fill that follows the scout.
   for (const _ of ["scout", "fill"]) await visit("/page");
 });
-afterAll(async () => {
-  await miniflare?.dispose();
-  origin.closeAllConnections();
-  origin.close();
-});
+afterAll(() => miniflare?.dispose());
 
 const order = async (path: string): Promise<Response> => fetch(new URL(path, door));
 /** Requests to shards, purges and returns to the shield since the last call. Hubs gossip and grant leases at times of their own. */

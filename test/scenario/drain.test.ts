@@ -1,19 +1,18 @@
 // A region is drained while it serves: what is under way there is finished, and new requests go to the next region.
 
-import { once } from "node:events";
-import { createServer, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { ServerResponse } from "node:http";
 import { PassThrough } from "node:stream";
 import { request } from "undici";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
 const HALF = "x".repeat(100_000);
 /** Responses that wait for `finish`: without a header, or in the middle of their body. */
 const held: (() => void)[] = [];
 const hold = (response: ServerResponse, rest: string): void => void held.push(() => response.end(rest));
 
-const origin = createServer(async (incoming, response) => {
+const origin = await serve(async (incoming, response) => {
   const kind = incoming.url?.split("/").at(-1);
   if (incoming.method === "POST") {
     let length = 0;
@@ -31,11 +30,9 @@ const origin = createServer(async (incoming, response) => {
 
 let cdn: Running;
 beforeAll(async () => {
-  origin.listen(0, "127.0.0.1");
-  await once(origin, "listening");
   cdn = await startCdn({
     input: {
-      origins: { shop: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}`, shield: "weur" } },
+      origins: { shop: { url: origin.url, shield: "weur" } },
       regions: { weur: {}, enam: {} },
       routes: [
         // Its uploads pass through a shard.
@@ -45,11 +42,7 @@ beforeAll(async () => {
     },
   });
 });
-afterAll(async () => {
-  await cdn?.end();
-  origin.closeAllConnections();
-  origin.close();
-});
+afterAll(() => cdn?.end());
 
 test("downloads, event streams, uploads and waiting requests of a drained region are finished", async () => {
   const headers = { "meridian-from": "NL" };

@@ -3,8 +3,7 @@
 
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runInNewContext } from "node:vm";
@@ -13,6 +12,7 @@ import type { ConfigInput } from "../../config/schema/schema.ts";
 import { validate } from "../../config/schema/validate.ts";
 import { checkDeployment } from "../../control-plane/deploy/checks/deploy-checks.ts";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 import { readPages } from "../manual/whole-configurations.ts";
 import { staticSiteConfiguration } from "../sites/recipes.node.ts";
 import { ROOT } from "../tidy/source-tree.ts";
@@ -74,7 +74,7 @@ test("every configuration has the right types", () => {
 
 let cdn: Running;
 /** A site whose responses depend on the path and on nothing else that a test has not given it. */
-const site = createServer((request: IncomingMessage, response: ServerResponse) => {
+const site = await serve((request: IncomingMessage, response: ServerResponse) => {
   const { pathname, searchParams } = new URL(request.url ?? "/", "http://site.test");
   const headers: Record<string, string> = { "x-powered-by": "site", "surrogate-key": "product-7" };
   if (pathname.endsWith(".jpg")) headers.vary = "Accept";
@@ -85,10 +85,6 @@ const site = createServer((request: IncomingMessage, response: ServerResponse) =
 });
 
 beforeAll(async () => {
-  await new Promise<void>((resolve) => {
-    site.listen(0, "127.0.0.1", resolve);
-  });
-  const url = `http://127.0.0.1:${(site.address() as AddressInfo).port}`;
   const routes = guides.flatMap(({ name, config }, index) =>
     config.routes.map((route) => ({
       ...route,
@@ -99,13 +95,14 @@ beforeAll(async () => {
     })),
   );
   cdn = await startCdn({
-    input: { origins: { site: { url } }, regions: { weur: {} }, routes: [...routes, { name: "rest", origin: "site" }] },
+    input: {
+      origins: { site: { url: site.url } },
+      regions: { weur: {} },
+      routes: [...routes, { name: "rest", origin: "site" }],
+    },
   });
 });
-afterAll(async () => {
-  await cdn?.end();
-  site.close();
-});
+afterAll(() => cdn?.end());
 
 const visit = (name: string, path: string, headers: Record<string, string> = {}, method: "GET" | "POST" = "GET") =>
   cdn.prime(path, undefined, { method, headers: { host: `${name}.test`, ...headers } });

@@ -1,17 +1,13 @@
 // Protection does not harm a healthy origin, with the default settings of origins. The origin holds its responses until
 // the test releases them, so the tests count how many requests it has at once.
 
-import { once } from "node:events";
-import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
 import { Agent, request } from "undici";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { fetchHeaders, navigationHeaders, subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 import { launchScript } from "../fixtures/whole-script.node.ts";
 
-let origin: Server;
-let url: string;
 /** The responses to requests whose URLs contain `holding`. */
 const held: (() => void)[] = [];
 let holding: string | undefined;
@@ -21,19 +17,14 @@ function release(): void {
   for (const respond of held.splice(0)) respond();
 }
 
-beforeAll(async () => {
-  origin = createServer(({ url = "" }, response) => {
-    const respond = () =>
-      response.setHeader("cache-control", url.includes("poll") ? "no-store" : "max-age=600").end("x");
-    if (holding !== undefined && url.includes(holding)) held.push(respond);
-    else respond();
-  });
-  origin.keepAliveTimeout = 0;
-  await once(origin.listen(0, "127.0.0.1"), "listening");
-  url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
+const origin = await serve(({ url = "" }, response) => {
+  const respond = () => response.setHeader("cache-control", url.includes("poll") ? "no-store" : "max-age=600").end("x");
+  if (holding !== undefined && url.includes(holding)) held.push(respond);
+  else respond();
 });
+origin.server.keepAliveTimeout = 0;
+const { url } = origin;
 afterEach(release);
-afterAll(() => origin.close().closeAllConnections());
 
 const statusesOf = async (count: number, send: (index: number) => Promise<number>): Promise<number[]> => [
   ...new Set(await Promise.all(Array.from({ length: count }, (_, index) => send(index)))),

@@ -1,11 +1,9 @@
 // Images with the control API and signed URLs, in workerd. test/deployed/images.test.ts has the cache's rules.
 
 import { createHmac } from "node:crypto";
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { beforeAll, expect, test } from "vitest";
 import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
 const PIXEL = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==";
 /** Decoders ignore the padding, so every result is smaller. */
@@ -13,7 +11,7 @@ const PNG = Buffer.concat([Buffer.from(PIXEL, "base64"), Buffer.alloc(2_000)]);
 const KEY = "k".repeat(43);
 const IMG = { headers: { accept: "image/webp" } };
 
-const site = createServer(({ url }, response) => {
+const site = await serve(({ url }, response) => {
   const body = url === "/huge.png" ? Buffer.alloc(8 * 2 ** 20 + 1) : url === "/broken.png" ? "no picture" : PNG;
   const version = url === "/huge.png" && { etag: '"1"', "content-length": body.length };
   response.writeHead(200, { "content-type": "image/png", "cache-control": "max-age=600", ...version });
@@ -22,15 +20,13 @@ const site = createServer(({ url }, response) => {
 
 let cdn: Cdn;
 beforeAll(async () => {
-  await once(site.listen(0, "127.0.0.1").unref(), "listening");
-  const url = `http://127.0.0.1:${(site.address() as AddressInfo).port}`;
   const actions = { signed: { keys: { one: "URL_KEY" } } };
   const routes = [
     { name: "paid", match: { paths: ["/paid/*"] }, origin: "site", images: {}, actions },
     { name: "all", origin: "site", images: {} },
   ];
   cdn = await startCdn({
-    config: { origins: { site: { url } }, regions: { weur: {} }, routes },
+    config: { origins: { site: { url: site.url } }, regions: { weur: {} }, routes },
     env: { URL_KEY: KEY },
   });
   return cdn.stop;

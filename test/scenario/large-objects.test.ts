@@ -1,27 +1,26 @@
 // Large objects and ranges through the whole CDN, over real sockets and all tiers: the received bytes, the origin's
 // requests, and that a truncated body is always an error for its client.
 
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import { type AddressInfo, connect } from "node:net";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { connect } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
 import { fillBytes } from "../../origin/example/large-file.ts";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
 import { serveFilm } from "../fixtures/film-origin.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
 let cdn: Running;
-let origin: Server;
 /** The origin's requests, as path and Range, or `HEAD`. */
 const requests: string[] = [];
 let version = 1;
 
+const origin = await serve(respond);
+
 beforeAll(async () => {
-  origin = createServer(respond);
-  await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
-  const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
   cdn = await startCdn({
     input: {
-      origins: { files: { url, shield: "enam", retryBudget: 0 } },
+      origins: { files: { url: origin.url, shield: "enam", retryBudget: 0 } },
       regions: { weur: {}, enam: {} },
       routes: [
         { name: "films", match: { paths: ["/film.mp4"] }, origin: "files" },
@@ -31,11 +30,7 @@ beforeAll(async () => {
     },
   });
 });
-afterAll(async () => {
-  await cdn?.end();
-  origin?.closeAllConnections();
-  origin?.close();
-});
+afterAll(() => cdn?.end());
 
 const TOTAL = 6 * MiB + 1;
 

@@ -3,14 +3,14 @@
 
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { createServer } from "node:http";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { WebSocket } from "ws";
 import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
 import { drawPng } from "../../origin/example/pictures.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
 const config = `${import.meta.dirname}/own-bindings/meridian.config.json`;
-const site = createServer(({ url }, response) => response.end(`the page ${url}`));
+const { url: origin } = await serve(({ url }, response) => response.end(`the page ${url}`));
 
 class Accounts {
   readonly checked = [];
@@ -26,16 +26,10 @@ class Accounts {
 const accounts = new Accounts();
 
 let cdn: Cdn;
-let origin: string;
 beforeAll(async () => {
-  await once(site.listen(0, "127.0.0.1"), "listening");
-  origin = `http://127.0.0.1:${site.address().port}`;
   cdn = await startCdn({ config, origin, env: { ACCOUNTS: accounts } });
 });
-afterAll(async () => {
-  await cdn?.stop();
-  site.close();
-});
+afterAll(() => cdn?.stop());
 
 const get = async (path: string, from = "DE") => (await cdn.fetch(path, { from })).json();
 

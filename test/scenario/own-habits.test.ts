@@ -1,11 +1,10 @@
 // What code for ordinary Workers expects, with the project in own-habits/. platform/own-habits.test.ts deploys it.
 
-import { once } from "node:events";
-import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
 const REDIRECTS = {
   "/plain/moved": [302, "/target"],
@@ -13,7 +12,7 @@ const REDIRECTS = {
   "/plain/round": [302, "/plain/round"],
 };
 const received = [];
-const site = createServer(async (request, response) => {
+const { url: origin } = await serve(async (request, response) => {
   const { method, url } = request;
   received.push(url);
   const [status, location] = REDIRECTS[url] ?? [];
@@ -23,16 +22,10 @@ const site = createServer(async (request, response) => {
 });
 
 let cdn: Cdn;
-let origin: string;
 beforeAll(async () => {
-  await once(site.listen(0, "127.0.0.1"), "listening");
-  origin = `http://127.0.0.1:${site.address().port}`;
   cdn = await startCdn({ config: `${import.meta.dirname}/own-habits/meridian.config.json`, origin });
 });
-afterAll(async () => {
-  await cdn?.stop();
-  site.close();
-});
+afterAll(() => cdn?.stop());
 
 const textOf = async (...args) => (await cdn.fetch(...args)).text();
 const jsonOf = async (...args) => (await cdn.fetch(...args)).json();

@@ -1,17 +1,15 @@
 // A client reads what it wrote, with real processes: while its region or a shield is away, after that region has
 // returned, and if the request passes a shard.
 
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { OWED_BURST, OWED_PER_SECOND } from "../../control-plane/hub/owed-changes.ts";
 import { cacheStatusOf, type ReceivedResponse, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
 const changed = new Set<string>();
 /** An unsafe request changes the page in `X-Page`, and names it in `Location`, as a group or in a purge. */
-const origin = createServer(({ method, url = "", headers }, response) => {
+const origin = await serve(({ method, url = "", headers }, response) => {
   const fresh = { "cache-control": "max-age=3600" };
   if (method === "GET") {
     return void response.writeHead(200, { ...fresh, "cache-groups": `"${url}"` }).end(changed.has(url) ? "new" : "old");
@@ -26,11 +24,12 @@ const origin = createServer(({ method, url = "", headers }, response) => {
 let cdn: Running;
 
 beforeAll(async () => {
-  await once(origin.listen(0, "127.0.0.1"), "listening");
-  const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
   cdn = await startCdn({
     input: {
-      origins: { shop: { url, shield: ["weur", "enam"] }, blog: { url, shield: ["enam", "weur"] } },
+      origins: {
+        shop: { url: origin.url, shield: ["weur", "enam"] },
+        blog: { url: origin.url, shield: ["enam", "weur"] },
+      },
       regions: { weur: { shards: 1 }, enam: { shards: 1 }, apac: { shards: 2 } },
       routes: [
         { name: "bound", origin: "shop", match: { paths: ["/bound/*"] }, residency: ["weur"] },
@@ -41,11 +40,7 @@ beforeAll(async () => {
     },
   });
 });
-afterAll(async () => {
-  await cdn?.end();
-  origin.closeAllConnections();
-  origin.close();
-});
+afterAll(() => cdn?.end());
 
 const LONG_WAIT = { timeout: 90_000, interval: 200 };
 const read = (page: string): Promise<ReceivedResponse> =>

@@ -1,8 +1,6 @@
 // A prefetch through a whole CDN of three regions: prefetched objects are hits for the first client and cost the origin
 // one request each, and only configured URLs are fetched.
 
-import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../config/runtime/http/browser-headers.ts";
@@ -10,9 +8,9 @@ import { type PrefetchLine, type PrefetchResult, prefetchLineSchema } from "../.
 import { PREFETCH_CONCURRENCY } from "../../control-plane/api/prefetch.worker.ts";
 import { navigationHeaders, subresourceHeaders } from "../fixtures/browser-headers.ts";
 import { cacheStatusOf, HIT, opaqueTagOf, type Running, regionOf, startCdn } from "../fixtures/cluster.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
 let cdn: Running;
-let site: Server;
 let sitemaps: Readonly<Record<string, string | Buffer>> = {};
 /** How many more requests for a path get a 504. */
 let timeouts: Record<string, number> = {};
@@ -21,32 +19,32 @@ let lastAgent: string | undefined;
 let underWay = 0;
 let mostAtOnce = 0;
 
-beforeAll(async () => {
-  // A separate site, whose sitemaps the test writes. A query becomes the response's headers.
-  site = createServer((request, response) => {
-    requests.push(request.url ?? "");
-    lastAgent = request.headers["user-agent"];
-    mostAtOnce = Math.max(mostAtOnce, ++underWay);
-    response.once("close", () => {
-      underWay -= 1;
-    });
-    const late = timeouts[request.url ?? ""] ?? 0;
-    if (late > 0) {
-      timeouts[request.url ?? ""] = late - 1;
-      return void response.writeHead(504).end();
-    }
-    const sitemap = sitemaps[request.url ?? ""];
-    const type = sitemap === undefined ? "text/plain" : "application/xml";
-    const headers = Object.fromEntries(new URL(request.url ?? "", "http://site").searchParams);
-    response.writeHead(200, { "content-type": type, "cache-control": "public, max-age=600", ...headers });
-    response.end(sitemap ?? `page ${request.url}`);
+// A separate site, whose sitemaps the test writes. A query becomes the response's headers.
+const site = await serve((request, response) => {
+  requests.push(request.url ?? "");
+  lastAgent = request.headers["user-agent"];
+  mostAtOnce = Math.max(mostAtOnce, ++underWay);
+  response.once("close", () => {
+    underWay -= 1;
   });
-  await new Promise<void>((resolve) => site.listen(0, "127.0.0.1", resolve));
+  const late = timeouts[request.url ?? ""] ?? 0;
+  if (late > 0) {
+    timeouts[request.url ?? ""] = late - 1;
+    return void response.writeHead(504).end();
+  }
+  const sitemap = sitemaps[request.url ?? ""];
+  const type = sitemap === undefined ? "text/plain" : "application/xml";
+  const headers = Object.fromEntries(new URL(request.url ?? "", "http://site").searchParams);
+  response.writeHead(200, { "content-type": type, "cache-control": "public, max-age=600", ...headers });
+  response.end(sitemap ?? `page ${request.url}`);
+});
+
+beforeAll(async () => {
   cdn = await startCdn({
     input: {
       origins: {
         shop: { url: "http://127.0.0.1:8799", place: "enam", shield: "enam" },
-        site: { url: `http://127.0.0.1:${(site.address() as AddressInfo).port}`, place: "weur", shield: "weur" },
+        site: { url: site.url, place: "weur", shield: "weur" },
       },
       regions: { weur: {}, enam: {}, apac: {} },
       routes: [
@@ -61,10 +59,7 @@ beforeAll(async () => {
     },
   });
 });
-afterAll(async () => {
-  await cdn?.end();
-  site?.close();
-});
+afterAll(() => cdn?.end());
 
 async function prefetch(body: object): Promise<PrefetchLine[]> {
   const response = await cdn.request(`${cdn.cluster.control}/v1/prefetch`, {
@@ -247,7 +242,7 @@ describe("a prefetch", () => {
   });
 
   test("of a sitemap fetches the URLs of its own host and of its origin, through the CDN", async () => {
-    const { port } = site.address() as AddressInfo;
+    const { port } = site;
     const listed = [url("/site/a?b=1&amp;c=2"), `http://127.0.0.1:${port}/site/b`, `http://localhost:${port}/site/c`];
     sitemaps = {
       "/site/index.xml": `<sitemapindex><sitemap><loc>${url("/site/map.xml")}</loc></sitemap></sitemapindex>`,

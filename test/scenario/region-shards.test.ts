@@ -2,12 +2,12 @@
 // was purged or changed by an unsafe method meanwhile never returns. Shards in isolates of their own are in the
 // simulation (test/sim/ring-changes.ts).
 
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { MiB } from "../../config/runtime/units.ts";
 import { buildRing } from "../../edge/hashing/ring.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
 const PAGES = Array.from({ length: 1_000 }, (_, number) => `/pages/${number}`);
 const NEWS = ["/news/1", "/news/2", "/news/3"];
@@ -21,7 +21,7 @@ let edition = 1;
 let orders = 0;
 const requestCounts = new Map<string, number>();
 /** Pages are fresh for an hour. Each POST changes `/orders`. */
-const origin = createServer((request, response) => {
+const origin = await serve((request, response) => {
   const path = request.url ?? "";
   requestCounts.set(path, (requestCounts.get(path) ?? 0) + 1);
   if (path === "/film") return void serveFilm(request, response);
@@ -40,21 +40,15 @@ function serveFilm({ headers }: IncomingMessage, response: ServerResponse): void
 let cdn: Running;
 
 beforeAll(async () => {
-  await new Promise<void>((resolve) => {
-    origin.listen(0, "127.0.0.1", resolve);
-  });
   cdn = await startCdn({
     input: {
-      origins: { shop: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}`, shield: "weur" } },
+      origins: { shop: { url: origin.url, shield: "weur" } },
       regions: { weur: { shards: 4 }, enam: { shards: 1 } },
       routes: [{ name: "pages", origin: "shop", edgeCache: "never" }],
     },
   });
 });
-afterAll(async () => {
-  await cdn?.end();
-  origin.close();
-});
+afterAll(() => cdn?.end());
 
 const get = (path: string) => cdn.request(`${cdn.cluster.edges.weur}${path}`);
 

@@ -3,19 +3,17 @@
 // residency.
 
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { type Running, regionOf, startCdn, type VisitInit } from "../fixtures/cluster.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 import { filesWith, LinkRecorder, memoriesWith } from "./residency/search.node.ts";
 
 const ALLOWED = ["weur", "eeur"] as const satisfies readonly RegionId[];
 const OTHERS = ["enam", "apac"] as const satisfies readonly RegionId[];
 
 /** Returns every text that it is sent, in all parts of its response. */
-const origin = createServer(async (request, response) => {
+const origin = await serve(async (request, response) => {
   let text = /\w{24}/.exec(request.url ?? "")?.[0] ?? "none";
   for await (const piece of request) text = String(piece);
   const size = request.url?.includes("large") ? 4 << 20 : 400;
@@ -34,12 +32,10 @@ const origin = createServer(async (request, response) => {
 const recorder = new LinkRecorder();
 let cdn: Running;
 beforeAll(async () => {
-  origin.listen(0, "127.0.0.1");
-  await once(origin, "listening");
   recorder.start();
   cdn = await startCdn({
     input: {
-      origins: { shop: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}`, shield: "enam" } },
+      origins: { shop: { url: origin.url, shield: "enam" } },
       regions: { weur: {}, eeur: {}, enam: {}, apac: {} },
       routes: [
         { name: "bound", origin: "shop", match: { paths: ["/bound/*"] }, residency: [...ALLOWED] },
@@ -52,8 +48,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await cdn?.end();
   recorder.stop();
-  origin.closeAllConnections();
-  origin.close();
 });
 
 /**

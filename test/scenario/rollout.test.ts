@@ -1,17 +1,16 @@
 // Routes and origins change while the CDN serves, without a deployment: a bad version ends in the region that tries it,
 // a good one reaches all, and every region responds all the time.
 
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import type { ConfigState } from "../../control-plane/api/rollout/schemas.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
 const REGIONS: readonly RegionId[] = ["weur", "enam", "apac"];
 
 /** Pages exist below `/shop`, and below `/old` no more. Each response names the query that the origin got. */
-const origin = createServer((request, response) => {
+const origin = await serve((request, response) => {
   const url = new URL(request.url ?? "", "http://origin");
   const isThere = url.pathname.startsWith("/shop") || url.pathname.startsWith("/eu");
   response.writeHead(isThere ? 200 : 404, { "cache-control": "max-age=600" }).end(`${url.pathname}${url.search}`);
@@ -21,19 +20,12 @@ let cdn: Running;
 let settings: { origins: object; routes: { name: string; origin: string }[] };
 
 beforeAll(async () => {
-  await new Promise<void>((resolve) => {
-    origin.listen(0, "127.0.0.1", resolve);
-  });
-  const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
-  settings = { origins: { shop: { url, shield: "enam" } }, routes: [{ name: "pages", origin: "shop" }] };
+  settings = { origins: { shop: { url: origin.url, shield: "enam" } }, routes: [{ name: "pages", origin: "shop" }] };
   cdn = await startCdn({
     input: { ...(settings as never as { origins: never; routes: never }), regions: { weur: {}, enam: {}, apac: {} } },
   });
 });
-afterAll(async () => {
-  await cdn?.end();
-  origin.close();
-});
+afterAll(() => cdn?.end());
 
 const get = (region: RegionId, path: string) => cdn.request(`${cdn.cluster.edges[region]}${path}`);
 

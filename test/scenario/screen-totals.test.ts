@@ -1,8 +1,6 @@
 // After mixed traffic through a real CDN, the figures behind every screen agree: those of `status`, `top`, the
 // dashboard's views and the metrics. There are fewer requests than `TOP_REQUESTS`, so none is left out of a sample.
 
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { coldPath } from "../../config/runtime/url/cold-path.ts";
 import type { StatsResponse } from "../../control-plane/api/observe/stats.ts";
@@ -10,8 +8,9 @@ import type { TopsResponse } from "../../control-plane/api/observe/top.ts";
 import type { TrafficResponse } from "../../control-plane/api/observe/traffic.ts";
 import { MEASURING_HEADERS } from "../../control-plane/latency/request-headers.ts";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
-const origin = createServer(({ url }, response) => {
+const origin = await serve(({ url }, response) => {
   if (url === "/cut") return void response.destroy();
   const headers = { "content-type": "text/html", "cache-control": url === "/cart" ? "private" : "max-age=3600" };
   response.writeHead(url === "/gone" ? 404 : 200, headers).end("Tea");
@@ -25,19 +24,14 @@ const EXCLUDED = REDIRECTS + BLOCKED;
 
 let cdn: Running;
 beforeAll(async () => {
-  await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
-  const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
   const routes = [{ name: "all", origin: "site" }];
   const actions = {
     redirect: { paths: [{ from: "/old", to: "/" }] },
     access: { deny: { addresses: ["203.0.113.0/24"] } },
   };
-  cdn = await startCdn({ input: { regions: { weur: {} }, origins: { site: { url } }, routes, actions } });
+  cdn = await startCdn({ input: { regions: { weur: {} }, origins: { site: { url: origin.url } }, routes, actions } });
 });
-afterAll(async () => {
-  await cdn?.end();
-  origin.close();
-});
+afterAll(() => cdn?.end());
 
 const sum = (counts: readonly number[]): number => Math.round(counts.reduce((all, count) => all + count, 0));
 

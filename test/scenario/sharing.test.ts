@@ -4,8 +4,7 @@
 
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { createServer, get, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
-import type { AddressInfo } from "node:net";
+import { get, type IncomingHttpHeaders, type IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { LiveRegion } from "../../config/runtime/explain/explanation-schema.ts";
@@ -19,6 +18,7 @@ import {
   type VisitInit,
 } from "../fixtures/cluster.node.ts";
 import { rudeHeaders } from "../fixtures/rude-errors.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 import { LinkRecorder } from "./residency/search.node.ts";
 import { Faults } from "./soak/faults.node.ts";
 
@@ -44,7 +44,7 @@ interface SitePage {
 const pages = new Map<string, (arrival: Arrival) => SitePage | Promise<SitePage>>();
 const arrivals = new Map<string, readonly Arrival[]>();
 const arrivalsAt = (path: string): readonly Arrival[] => arrivals.get(path) ?? [];
-const origin = createServer(async (request, response) => {
+const origin = await serve(async (request, response) => {
   const { url = "", method = "", headers } = request;
   const arrival = { method, headers, content: await text(request) };
   arrivals.set(url, [...arrivalsAt(url), arrival]);
@@ -56,12 +56,10 @@ const origin = createServer(async (request, response) => {
 const recorder = new LinkRecorder();
 let cdn: Running;
 beforeAll(async () => {
-  await once(origin.listen(0, "127.0.0.1"), "listening");
-  const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
   recorder.start();
   cdn = await startCdn({
     input: {
-      origins: { site: { url, shield: "enam", maxConcurrent: 1, queueTimeoutSeconds: 600 } },
+      origins: { site: { url: origin.url, shield: "enam", maxConcurrent: 1, queueTimeoutSeconds: 600 } },
       regions: Object.fromEntries(REGIONS.map((region) => [region, { shards: 1 }])),
       routes: [
         { name: "bound", origin: "site", match: { paths: ["/bound/*"] }, residency: ["weur"] },
@@ -81,8 +79,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await cdn?.end();
   recorder.stop();
-  origin.closeAllConnections();
-  origin.close();
 });
 
 const cookieIn = ({ headers }: Arrival, name: string): string | undefined =>

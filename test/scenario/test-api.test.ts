@@ -3,18 +3,17 @@
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { type Cdn, startCdn } from "../../control-plane/testing/cdn.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
 const LONG = "A page that is long enough to be compressed. ".repeat(100);
 let edition = 1;
 
-const site = createServer(async (request, response) => {
+const { url: origin } = await serve(async (request, response) => {
   const { method, url = "", headers } = request;
   const page = { "content-type": "text/html", "cache-control": "max-age=600", "surrogate-key": "pages" };
   if (method === "POST") {
@@ -26,13 +25,10 @@ const site = createServer(async (request, response) => {
     response.writeHead(200, { "cache-status": "other;hit", "cache-control": "no-store" }).end();
   else response.writeHead(200, page).end(url === "/long" ? LONG : `${url} ${edition}`);
 });
-let origin: string;
 let cdn: Cdn;
 let toldToSite: Cdn["control"] | undefined;
 
 beforeAll(async () => {
-  await once(site.listen(0, "127.0.0.1"), "listening");
-  origin = `http://127.0.0.1:${(site.address() as AddressInfo).port}`;
   const config = {
     origins: { site: { url: "https://origin.shop.example", shield: "weur" as const } },
     regions: { enam: {}, weur: {}, apac: {} },
@@ -50,10 +46,7 @@ beforeAll(async () => {
   };
   cdn = await startCdn({ config, origin: startSite, regions: ["weur", "apac"] });
 });
-afterAll(async () => {
-  await cdn?.stop();
-  site.close();
-});
+afterAll(() => cdn?.stop());
 
 test("the site was told the control API's address and token before the start", () => {
   expect(toldToSite).toEqual(cdn.control);

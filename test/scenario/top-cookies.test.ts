@@ -1,13 +1,12 @@
 // Visitors' cookies on their way through a real CDN to the list of `meridian top`, and to the line that it advises.
 
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { adviceLines } from "../../config/runtime/explain/advice.ts";
 import { ENOUGH_COMPARISONS } from "../../control-plane/api/observe/costly-cookies.ts";
 import type { TopsResponse } from "../../control-plane/api/observe/top.ts";
 import { type Running, startCdn } from "../fixtures/cluster.node.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 
 /** With the cookie `late`, the body of `/slow` ends only after this. */
 const slowBody = Promise.withResolvers<void>();
@@ -15,7 +14,7 @@ const slowBody = Promise.withResolvers<void>();
 /** The body of `/cut` fails after this. */
 const cut = Promise.withResolvers<void>();
 
-const origin = createServer(async ({ url = "", headers: { cookie = "" } }, response) => {
+const origin = await serve(async ({ url = "", headers: { cookie = "" } }, response) => {
   if (url === "/cut") {
     response.writeHead(200, { "content-type": "text/html", "cache-control": "private" }).write("Hello");
     return void cut.promise.then(() => response.destroy());
@@ -37,19 +36,15 @@ const origin = createServer(async ({ url = "", headers: { cookie = "" } }, respo
 
 let cdn: Running;
 beforeAll(async () => {
-  await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
   cdn = await startCdn({
     input: {
       regions: { weur: {} },
-      origins: { site: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}` } },
+      origins: { site: { url: origin.url } },
       routes: [{ name: "all", origin: "site", ignoreCookies: ["old"] }],
     },
   });
 });
-afterAll(async () => {
-  await cdn?.end();
-  origin.close();
-});
+afterAll(() => cdn?.end());
 
 const visit = (path: string, cookie: string) => cdn.visit(path, undefined, { headers: { cookie } });
 const tops = async (): Promise<TopsResponse> => (await cdn.api("/v1/top")).json as TopsResponse;

@@ -1,14 +1,13 @@
 // Traces and metrics as a collector of OpenTelemetry receives them from a whole deployment, and traces as the origin
 // sees them.
 
-import { once } from "node:events";
-import { createServer, type IncomingHttpHeaders, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { IncomingHttpHeaders } from "node:http";
 import { text } from "node:stream/consumers";
 import { createGunzip } from "node:zlib";
 import type { Miniflare } from "miniflare";
 import { afterAll, beforeAll, test } from "vitest";
 import { MetricStreams } from "../fixtures/otlp-metrics.ts";
+import { serve } from "../fixtures/scoped.node.ts";
 import { launchScript } from "../fixtures/whole-script.node.ts";
 
 interface Span {
@@ -20,7 +19,7 @@ interface Span {
 
 /** The `traceparent` of each request that the origin received, by path. */
 const atOrigin = new Map<string, readonly string[]>();
-const origin = createServer((request, response) => {
+const origin = await serve((request, response) => {
   const { url = "", headers } = request;
   atOrigin.set(url, [...(atOrigin.get(url) ?? []), String(headers.traceparent)]);
   response.writeHead(200, { "cache-control": "max-age=3600" }).end("a page");
@@ -29,7 +28,7 @@ const spans: Span[] = [];
 const posts: { readonly url: string | undefined; readonly headers: IncomingHttpHeaders }[] = [];
 const metrics = new MetricStreams();
 const errors: string[] = [];
-const collector = createServer(async (request, response) => {
+const collector = await serve(async (request, response) => {
   const body = await text(request.pipe(createGunzip()));
   if (request.url === "/v1/metrics") errors.push(...metrics.receive(body));
   else {
@@ -39,17 +38,12 @@ const collector = createServer(async (request, response) => {
   }
   response.writeHead(200, { "content-type": "application/json" }).end("{}");
 });
-async function open(server: Server): Promise<string> {
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
 
 let miniflare: Miniflare;
 beforeAll(async () => {
-  const to = await open(collector);
+  const to = collector.url;
   miniflare = await launchScript(new URL("../platform/fixture/no-timeouts.worker.ts", import.meta.url), {
-    origins: { shop: { url: await open(origin), shield: "enam" } },
+    origins: { shop: { url: origin.url, shield: "enam" } },
     regions: { weur: {}, enam: {} },
     telemetry: {
       traces: { to: `${to}/v1/traces`, percent: 100 },
@@ -64,10 +58,6 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await miniflare?.dispose();
-  for (const server of [origin, collector]) {
-    server.closeAllConnections();
-    server.close();
-  }
 });
 
 /** Sends a request of a client in Amsterdam, and returns the request's id. */

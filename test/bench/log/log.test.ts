@@ -1,18 +1,17 @@
 // How an access log is read, and what its replay counts.
 
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { afterAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
+import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 import { ROOT } from "../../tidy/source-tree.ts";
 import { type Logged, readAccessLog } from "./access-log.node.ts";
 import { behindNginx, withoutCdn } from "./baselines.ts";
 import { LoggedSite } from "./logged-site.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "meridian-log-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = temporaryFolder();
 
 function fileWith(content: string | Uint8Array): string {
   const file = join(folder, "access.log");

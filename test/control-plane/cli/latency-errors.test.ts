@@ -3,28 +3,23 @@
 
 import http, { type RequestListener } from "node:http";
 import https from "node:https";
-import { type AddressInfo, createServer as createTcpServer, type Server } from "node:net";
+import { createServer as createTcpServer, type Server } from "node:net";
 import tls from "node:tls";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { register } from "../../../control-plane/cli/commands/latency.node.ts";
 import { measureNewConnections } from "../../../control-plane/latency/new-connection.node.ts";
 import { EXPIRED_CERTIFICATE, TEST_AUTHORITY, TEST_KEY, VALID_CERTIFICATE } from "../../fixtures/certificates.ts";
 import { closedPort } from "../../fixtures/free-ports.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
 import { runCommand } from "./run-command.ts";
 
 const authorities = tls.getCACertificates("default");
-const servers: Server[] = [];
 beforeEach(() => tls.setDefaultCACertificates([TEST_AUTHORITY]));
 afterEach(() => {
   tls.setDefaultCACertificates(authorities);
-  for (const server of servers.splice(0)) server.close();
 });
 
-async function listen(server: Server): Promise<number> {
-  servers.push(server);
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  return (server.address() as AddressInfo).port;
-}
+const listen = async (server: Server): Promise<number> => (await serve(server)).port;
 const page: RequestListener = (_request, response) => response.end("a page");
 const listenWithStatus = (status: number, headers: Record<string, string> = {}): Promise<number> =>
   listen(http.createServer((_request, response) => response.writeHead(status, headers).end()));

@@ -2,12 +2,11 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import type { Readable } from "node:stream";
 import { json } from "node:stream/consumers";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import { packageFile } from "../../../control-plane/package/locations.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
 
 /** Runs before the command, and writes what it loaded to descriptor 3. Only `moduleLoadList` has Node's internals. */
 const RECORDER = `
@@ -43,11 +42,8 @@ it.each([
   ["status", ["status"]],
   ["purge list", ["purge", "purge-prefetch", "purge-receipts"]],
 ])("meridian %s loads no other command, no undici, and at most 330 modules", async (line, own) => {
-  const server = createServer((_request, response) => response.writeHead(404).end());
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => void server.close());
-  const { port } = server.address() as AddressInfo;
-  const { status, files, commands, undici } = await run(`${line} --api http://127.0.0.1:${port} --token unused`);
+  const server = await serve((_request, response) => response.writeHead(404).end());
+  const { status, files, commands, undici } = await run(`${line} --api ${server.url} --token unused`);
   expect({ status, commands: commands.sort(), undici }).toEqual({ status: 1, commands: own, undici: [] });
   expect(files.length).toBeLessThanOrEqual(330);
 });

@@ -3,13 +3,13 @@
 
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 import { isTool } from "../../tidy/import-rules.ts";
 import { importsOf, readTree } from "../../tidy/source-tree.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "my configuration-"));
+const folder = temporaryFolder("my configuration-");
 
 /** What the project's Node says of a file, which this runner would translate in its own way. */
 function complaint(file: string): string {

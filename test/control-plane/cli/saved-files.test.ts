@@ -1,10 +1,9 @@
 // The files and secrets that commands read, as Windows and editors save them: each gives the result of a clean one, or
 // a refusal that names the cause.
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { register as purge } from "../../../control-plane/cli/commands/purge.node.ts";
 import { register as sign } from "../../../control-plane/cli/commands/sign.node.ts";
 import { register as top } from "../../../control-plane/cli/commands/top.node.ts";
@@ -14,15 +13,15 @@ import { readAdminToken } from "../../../control-plane/local/installation.node.t
 import { ignoreWranglerFiles } from "../../../control-plane/local/prepare/before-wrangler-dev.node.ts";
 import { StateFolder } from "../../../control-plane/local/state/state-folder.node.ts";
 import { wranglerFile } from "../../../control-plane/package/wrangler-file.node.ts";
+import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 import { FakeApi, KEYS, RECEIPT } from "./fake-api.ts";
 import { runCommand } from "./run-command.ts";
 
 let folder: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "meridian-"));
+  folder = temporaryFolder();
   mkdirSync(join(folder, ".meridian"));
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 function put(name: string, bytes: Uint8Array): string {
   writeFileSync(join(folder, name), bytes);

@@ -1,10 +1,9 @@
 // A build's folder and a fake control API for it, for the tests of `purge --prefetch` and of the Action.
 // The folder is served at https://h/docs/.
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { onTestFinished } from "vitest";
+import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 import { RECEIPT, type Responder } from "../cli/fake-api.ts";
 
 const HASHED = ["assets/@[id].CqogUay8.js", "assets/app-4f2aB9c1.css", "assets/thé #1-Dk3_x9Qa.mjs"];
@@ -19,8 +18,7 @@ export const BUILD_URLS = [
 
 /** Writes a folder that lasts until the test ends. */
 export function writeBuild(files: readonly string[] = [...HASHED, ...OTHERS]): string {
-  const folder = mkdtempSync(join(tmpdir(), "meridian-build-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const folder = temporaryFolder();
   for (const file of files) {
     mkdirSync(dirname(join(folder, file)), { recursive: true });
     writeFileSync(join(folder, file), "");

@@ -2,10 +2,10 @@
 // commit as a runner makes it, and with the options that a runner gives bash.
 
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 import { ROOT } from "../../tidy/source-tree.ts";
 
 const SITE = "https://www.example.com";
@@ -47,12 +47,11 @@ function listed(before: string): { readonly paths: string[]; readonly prefixes: 
 }
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "meridian-push-"));
+  folder = temporaryFolder();
   mkdirSync(join(folder, "site"));
   git("init", "--quiet");
   first = commit("public/old.css", "public/gone.css", "public/same.css");
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 test("all commits of a push count, with removed files and both names of a renamed one", () => {
   git("mv", "public/old.css", "public/new.css");

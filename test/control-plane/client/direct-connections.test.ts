@@ -2,18 +2,17 @@
 
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
-import { type AddressInfo, createServer as createTcpServer, type Server } from "node:net";
+import { createServer as createTcpServer, type Server } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { CONNECT_MILLIS, directConnections } from "../../../control-plane/client/direct-connections.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
 
 async function connectTo(server: Server, scheme = "http") {
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const origin = `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const origin = `${scheme}://${(await serve(server)).host}`;
   const connections = directConnections(origin);
   onTestFinished(async () => {
     vi.useRealTimers();
     await connections.close();
-    server.close();
   });
   return (signal = new AbortController().signal) => connections.send(origin, { method: "GET", headers: {}, signal });
 }

@@ -1,9 +1,6 @@
 // What the tools say and repeat when Cloudflare responds with its page for a limit of the plan.
 
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { limitOfError, limitOfResponse } from "../../../config/runtime/platform/plan-limits.ts";
 import { describeTargetError } from "../../../control-plane/cli/text/target-error.node.ts";
 import { MeridianClient } from "../../../control-plane/client/client.web.ts";
@@ -11,19 +8,18 @@ import { CLIENT_LIMITS } from "../../../control-plane/client/limits.ts";
 import { reportHit } from "../../../control-plane/deploy/arrival/first-hit.ts";
 import { inspectTarget } from "../../../control-plane/latency/target.node.ts";
 import { fetchResponse } from "../../../control-plane/site/fetch-response.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
 import { type ExceededLimit, limitResponse } from "../../package/cloudflare/plan-limits.ts";
 
 /** A server that responds to every request with the page for a limit. */
-async function serve(limit: ExceededLimit): Promise<{ readonly url: string; readonly requests: () => number }> {
+async function serveLimit(limit: ExceededLimit): Promise<{ readonly url: string; readonly requests: () => number }> {
   let requests = 0;
-  const server = createServer(async (request, response) => {
+  const server = await serve(async (request, response) => {
     requests += 1;
     const page = limitResponse(limit, request.headers.accept ?? "") ?? expect.unreachable();
     response.writeHead(page.status, Object.fromEntries(page.headers)).end(await page.text());
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => void server.close());
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, requests: () => requests };
+  return { url: server.url, requests: () => requests };
 }
 
 const [DAILY, PROCESSOR] = [/error 1027.*00:00 UTC/, /error 1102.*Workers Paid/];
@@ -35,7 +31,7 @@ test.each([
   "the client explains exceeded %s after %i attempts",
   { timeout: 30_000 },
   async (limit, attempts, words) => {
-    const { url, requests } = await serve(limit);
+    const { url, requests } = await serveLimit(limit);
     await expect(new MeridianClient({ api: url, token: "t" }).purge({ tags: ["a"] })).rejects.toThrow(words);
     expect(requests()).toBe(attempts);
   },
@@ -45,7 +41,7 @@ test.each([
   ["worker requests", DAILY, 1],
   ["processor time", PROCESSOR, 4],
 ] as const)("the first hit and latency explain exceeded %s", async (limit, words, tries) => {
-  const { url, requests } = await serve(limit);
+  const { url, requests } = await serveLimit(limit);
   const lines = await reportHit(url, {
     visit: (_, headers) => fetchResponse({ server: url, path: "/", headers }),
     pause: async () => undefined,

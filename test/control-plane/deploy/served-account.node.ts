@@ -1,12 +1,10 @@
 // The stand-in for Cloudflare's API on a port of its own, with the product's client. Nothing that is uploaded runs.
 
 import { randomUUID } from "node:crypto";
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished } from "vitest";
 import { type Account, callerOf } from "../../../control-plane/deploy/account/account.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
 import { ACCOUNT_ID, API_TOKEN, StandInAccount } from "../../package/cloudflare/account.node.ts";
 
 /** A new account, until the test ends. The test fails if it calls a route that is unknown or deprecated. */
@@ -16,19 +14,16 @@ export async function servedAccount(): Promise<{
   readonly endLogin: () => void;
 }> {
   const cloud = new StandInAccount();
-  const server = createServer(async (request, response) => {
+  const { url: base } = await serve(async (request, response) => {
     const init = { method: request.method, headers: { authorization: `${request.headers.authorization}` } };
     const cloudResponse = await cloud.respond(
       new Request(`http://api${request.url}`, { ...init, body: (await text(request)) || null }),
     );
     response.writeHead(cloudResponse.status).end(await cloudResponse.text());
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => {
-    server.close();
     expect(cloud.unknownCalls).toEqual([]);
   });
-  const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const headers = { authorization: `Bearer ${API_TOKEN}` };
   // Like that of `wrangler login`, the token works until `endLogin`, and again after a renewal.
   const endLogin = (): void => void Object.assign(headers, { authorization: "Bearer ended" });

@@ -1,28 +1,26 @@
 // `init`, and the check of origins that `doctor` and `deploy` share, against a server that relies on headers which
 // Cloudflare keeps for its own cache.
 
-import { createServer, type OutgoingHttpHeaders } from "node:http";
-import type { AddressInfo } from "node:net";
-import { expect, it, onTestFinished } from "vitest";
+import type { OutgoingHttpHeaders } from "node:http";
+import { expect, it } from "vitest";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { register } from "../../../control-plane/cli/commands/init.node.ts";
 import type { CheckResult } from "../../../control-plane/doctor/check-result.ts";
 import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
 import { ORIGIN_PAGES, originInfo } from "../../../control-plane/doctor/origin-info.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
 import { runCommand } from "../cli/run-command.ts";
 
 /** A site whose first page is a redirect away. Only its articles have `headers`, and each links to a further one. */
 async function siteWith(headers: OutgoingHttpHeaders): Promise<{ readonly url: string; readonly requests: string[] }> {
   const requests: string[] = [];
-  const server = createServer(({ url = "" }, response) => {
+  const server = await serve(({ url = "" }, response) => {
     requests.push(url);
     if (url === "/") return void response.writeHead(302, { location: "/en", "x-amz-bucket-region": "eu-west-1" }).end();
     response.writeHead(200, { "content-type": "text/html", ...(url.startsWith("/articles/") && headers) });
     response.end(`<a href="/logout">Bye</a><a href="/articles/${url.length}${url}">More</a>`);
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  onTestFinished(() => void server.close());
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, requests };
+  return { url: server.url, requests };
 }
 
 const checked = async (url: string): Promise<CheckResult[]> =>

@@ -1,13 +1,12 @@
 // Files as people save them give the text of a clean file, or a refusal with the line and the remedy.
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { readText, readTextFrom, TEXT_FILE_BYTES } from "../../../control-plane/input/read-text.node.ts";
+import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "meridian-text-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = temporaryFolder();
 
 function read(bytes: Uint8Array) {
   writeFileSync(join(folder, "list"), bytes);

@@ -2,19 +2,18 @@
 
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { replaceFile } from "../../../control-plane/input/replace-file.node.ts";
+import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 import { needs } from "../../fixtures/systems.ts";
 
 let folder: string;
 let file: string;
 beforeEach(() => {
-  folder = fs.mkdtempSync(join(tmpdir(), "meridian-replace-"));
+  folder = temporaryFolder();
   file = join(folder, "file");
 });
-afterEach(() => fs.rmSync(folder, { recursive: true }));
 
 /** Runs `replaceFile(path, content)` as "$@" of a shell script. */
 function inShell(script: string, path: string, content: string) {

@@ -1,8 +1,8 @@
 // A fake deployment for `meridian latency`: a server that may place clients by `Meridian-From`, with a cache in each
 // region, and an origin. Both record their requests. They respond at once, since times are not tested.
 
-import { createServer, type IncomingMessage, type RequestListener, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { IncomingMessage, RequestListener } from "node:http";
+import { type LocalServer, startServer } from "../../fixtures/local-server.node.ts";
 
 export interface Behaviour {
   /** Whether the deployment uses the place that a client states. Longitudes above 60 go to apac, others to enam. */
@@ -18,7 +18,7 @@ export interface Behaviour {
 export class FakeDeployment {
   readonly requests: { readonly url: string; readonly from: string | undefined }[] = [];
   readonly directRequests: string[] = [];
-  readonly #servers: Server[] = [];
+  readonly #servers: LocalServer[] = [];
   readonly #cached = new Set<string>();
   readonly #copied = new Set<string>();
   /** By the place of an edge. */
@@ -62,16 +62,12 @@ export class FakeDeployment {
   }
 
   stop(): void {
-    for (const server of this.#servers) {
-      server.closeAllConnections();
-      server.close();
-    }
+    for (const server of this.#servers) server.stop();
   }
 
   async #listen(listener: RequestListener): Promise<string> {
-    const server = createServer(listener);
+    const server = await startServer(listener);
     this.#servers.push(server);
-    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-    return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    return server.url;
   }
 }

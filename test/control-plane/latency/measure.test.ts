@@ -1,8 +1,6 @@
 // Measuring against a fake deployment: the requests, the counts, and the notes. Times are not tested, since they depend
 // on the machine.
 
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { brotliCompressSync, gzipSync, zstdCompressSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Millis, millis } from "../../../config/runtime/units.ts";
@@ -13,6 +11,7 @@ import { Prober } from "../../../control-plane/latency/probe.node.ts";
 import type { LatencyReport } from "../../../control-plane/latency/report.ts";
 import { inspectTarget } from "../../../control-plane/latency/target.node.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
 import { FakeDeployment } from "./fake-deployment.ts";
 
 const JAPAN: ProbePlace = { name: "Japan", from: "JP" };
@@ -185,33 +184,28 @@ describe("whether a deployment places clients", () => {
 });
 
 it("a silent target is given up after one timeout, not after one for each place", async () => {
-  const silent = createServer(() => undefined);
+  const silent = await serve(() => undefined);
   let open = 0;
   let most = 0;
-  silent.on("connection", (socket) => {
+  silent.server.on("connection", (socket) => {
     most = Math.max(most, ++open);
     socket.on("close", () => open--);
   });
-  await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
-  const address = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;
+  const address = silent.url;
   expect(await inspectTarget(address, "/", 100)).toMatchObject({ failure: { reason: "no response in time" } });
   expect(most).toBe(3);
-  silent.close();
 });
 
 it("a probe leaves a body that never ends, and still measures the head", async () => {
-  const server = createServer((_request, response) => response.write("data: 1"));
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const { url: address } = await serve((_request, response) => response.write("data: 1"));
   const prober = new Prober(address, { ...LATENCY_LIMITS, probeBodyMillis: 10 });
   expect(await prober.probe("/", {})).toMatchObject({ kind: "responded", observation: { status: 200 } });
   await prober.close();
-  server.close();
 });
 
 it("a probe cuts off a body beyond its limit, and still measures the head", async () => {
   let sent = 0;
-  const server = createServer((_request, response) => {
+  const server = await serve((_request, response) => {
     const chunk = Buffer.alloc(64 * 1024);
     const more = (): void => {
       while (!response.destroyed && response.write(chunk)) sent += chunk.length;
@@ -219,14 +213,11 @@ it("a probe cuts off a body beyond its limit, and still measures the head", asyn
     response.on("drain", more);
     more();
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const prober = new Prober(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const prober = new Prober(server.url);
   expect(await prober.probe("/", {})).toMatchObject({ kind: "responded", observation: { status: 200 } });
   expect(await prober.probe("/", {})).toMatchObject({ kind: "responded" });
   expect(sent).toBeLessThan(20 * LATENCY_LIMITS.probeBodyBytes);
   await prober.close();
-  server.closeAllConnections();
-  server.close();
 });
 
 it.each([
@@ -238,14 +229,12 @@ it.each([
 ])(
   "a probe reads the plan's limit from Cloudflare's error page in %s, unless it is broken",
   async (coding, encode, limit) => {
-    const server = createServer((_, response) => {
+    const server = await serve((_, response) => {
       response.writeHead(429, { "content-encoding": coding }).end(encode("error code: 1027"));
     });
-    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-    const prober = new Prober(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+    const prober = new Prober(server.url);
     const result = await prober.probe("/", {});
     await prober.close();
-    server.close();
     expect(result).toMatchObject({ kind: "failed", status: 429 });
     expect(result.limit).toBe(limit);
   },

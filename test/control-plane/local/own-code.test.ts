@@ -1,9 +1,8 @@
 // What the local run gives a team's own code, and when it empties the cache. test/scenario/local/own-code.test.ts runs it.
 
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { validate } from "../../../config/schema/validate.ts";
 import { buildOwnCode, hookDigest } from "../../../control-plane/local/bundle/own-build.node.ts";
 import { ownDecoder } from "../../../control-plane/local/bundle/own-decoder.ts";
@@ -13,13 +12,13 @@ import { givenBindings } from "../../../control-plane/local/own-code/given-bindi
 import { writeDevVars } from "../../../control-plane/local/prepare/dev-vars.node.ts";
 import { checkEnv } from "../../../control-plane/testing/arguments.node.ts";
 import { TestStubs } from "../../../control-plane/testing/bindings.node.ts";
+import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 
 const OWN = "meridian.worker.ts";
 
 /** The path of `name` in a new folder with these files. */
 function among(files: Readonly<Record<string, string | Buffer>>, name = OWN): string {
-  const folder = mkdtempSync(join(tmpdir(), "meridian-own-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text);
   return join(folder, name);
 }

@@ -1,13 +1,13 @@
 // The values of the Grafana dashboard's queries on given series, as Prometheus computes them (`promtool test rules`).
 
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { grafanaDashboard } from "../../../control-plane/monitoring/dashboard.ts";
 import { findPrometheus } from "../../../control-plane/monitoring/programs.node.ts";
+import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 
 const promtool = findPrometheus("promtool");
 const RULES = fileURLToPath(new URL("../../../control-plane/monitoring/alerts.yaml", import.meta.url));
@@ -35,8 +35,7 @@ function expectPanels(input: Samples, panels: Readonly<Record<string, readonly S
       exp_samples: Object.entries(expected[index] ?? {}).map(([labels, value]) => ({ labels: `{${labels}}`, value })),
     }));
   });
-  const folder = mkdtempSync(join(tmpdir(), "meridian-queries-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   const file = join(folder, "test.json");
   const tests = [{ interval: "1m", input_series: series, promql_expr_test: checks }];
   writeFileSync(file, JSON.stringify({ rule_files: [RULES], tests }));

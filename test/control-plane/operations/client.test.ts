@@ -2,9 +2,8 @@
 // important invariant: the local admin token never leaves this machine.
 
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Command } from "commander";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -16,6 +15,7 @@ import { connect } from "../../../control-plane/cli/common-options.node.ts";
 import { processTerminal } from "../../../control-plane/cli/terminal.node.ts";
 import { ApiClient } from "../../../control-plane/operations/client.node.ts";
 import { type CommandFailure, describeFailure } from "../../../control-plane/operations/failure.ts";
+import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 import { FakeApi, problemReply } from "../cli/fake-api.ts";
 
 const schema = z.strictObject({ n: z.number(), inner: z.strictObject({ m: z.number() }).optional() });
@@ -157,7 +157,7 @@ describe("a failure gives advice", () => {
 
 describe("a local file that is damaged", () => {
   const at = (name: string, text: string) => {
-    const folder = mkdtempSync(join(tmpdir(), "meridian-"));
+    const folder = temporaryFolder();
     mkdirSync(join(folder, ".meridian"));
     writeFileSync(join(folder, ".meridian", name), text);
     return () => connect(new Command(), {}, { ...processTerminal(), folder, environment: {} });
@@ -174,7 +174,7 @@ describe("a local file that is damaged", () => {
 
 describe("the token", () => {
   const inFolder = () => {
-    const folder = mkdtempSync(join(tmpdir(), "meridian-"));
+    const folder = temporaryFolder();
     mkdirSync(join(folder, ".meridian"));
     writeFileSync(join(folder, ".meridian", "token"), "local-admin\n");
     return folder;

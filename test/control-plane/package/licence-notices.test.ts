@@ -1,11 +1,11 @@
 // The package ships the licence of each package whose code it has bundled.
 
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, realpathSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { build } from "esbuild";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { LicenceNotices } from "../../../control-plane/package/licence-notices.node.ts";
+import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 
 type Files = Record<string, string>;
 
@@ -18,8 +18,7 @@ const installed = (folder: string, name: string, files: Files): Files =>
 
 /** Bundles `main.js` of a project that itself lies in a `node_modules`. */
 async function noticesOf(files: Files): Promise<string> {
-  const folder = realpathSync(mkdtempSync(join(tmpdir(), "meridian-notices-")));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = realpathSync(temporaryFolder());
   const root = join(folder, "node_modules/project");
   for (const [file, text] of Object.entries(files)) {
     mkdirSync(dirname(join(root, file)), { recursive: true });

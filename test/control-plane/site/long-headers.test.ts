@@ -1,11 +1,10 @@
 // Every client with which a command requests a site reads the longest headers that the cache accepts.
 
 import { once } from "node:events";
-import { createServer } from "node:http";
 import { createSecureServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import tls from "node:tls";
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { KiB } from "../../../config/runtime/units.ts";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { arrivalPorts } from "../../../control-plane/deploy/arrival/arrival.node.ts";
@@ -17,17 +16,12 @@ import { Prober } from "../../../control-plane/latency/probe.node.ts";
 import { DIRECT_HEADER_BYTES } from "../../../control-plane/site/long-headers.ts";
 import { ORIGIN_HEADER_BYTES } from "../../../origin/failure.ts";
 import { TEST_AUTHORITY, TEST_KEY, VALID_CERTIFICATE } from "../../fixtures/certificates.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
 
-let url: string;
-const server = createServer(({ headers }, response) => {
+const { url } = await serve(({ headers }, response) => {
   const length = ORIGIN_HEADER_BYTES + (headers.host === "too-long.test" ? KiB : -KiB);
   response.writeHead(200, { "cache-tags": "a".repeat(length) }).end();
 });
-beforeAll(async () => {
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-});
-afterAll(() => void server.close());
 
 test("init accepts the headers that the cache accepts, and no longer ones", async () => {
   expect(DIRECT_HEADER_BYTES).toBe(ORIGIN_HEADER_BYTES);

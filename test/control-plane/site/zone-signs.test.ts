@@ -2,13 +2,12 @@
 // The stand-in follows Cloudflare's documents "Edge and Browser Cache TTL", "Email Address Obfuscation" and "Detect a
 // Challenge Page response".
 
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { register } from "../../../control-plane/cli/commands/init.node.ts";
 import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
 import { originInfo } from "../../../control-plane/doctor/origin-info.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
 import { runCommand } from "../cli/run-command.ts";
 
 interface Zone {
@@ -19,7 +18,7 @@ interface Zone {
 }
 
 async function siteBehind({ files = "max-age=60", footer = "", challenges }: Zone): Promise<string> {
-  const server = createServer(({ url }, response) => {
+  const server = await serve(({ url }, response) => {
     const page = { "cf-ray": "1-FRA", "content-type": "text/html" };
     if (challenges) response.writeHead(403, { ...page, "cf-mitigated": "challenge" }).end("Just a moment...");
     else if (url === "/") {
@@ -30,9 +29,7 @@ async function siteBehind({ files = "max-age=60", footer = "", challenges }: Zon
       response.writeHead(200, { ...page, ...cached, "content-type": "text/css" }).end("p{}");
     }
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  onTestFinished(() => void server.close());
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return server.url;
 }
 
 const init = async (zone: Zone, ...flags: readonly string[]) =>

@@ -1,11 +1,10 @@
 // One HTTP server on 127.0.0.1 for the origins of all sites. A request's host name selects its site.
 
-import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { brotliCompressSync, constants, gzipSync, zstdCompressSync } from "node:zlib";
 import { STRANGER_ADDRESS } from "../../../edge/request/forwarded.ts";
+import { startServer } from "../../fixtures/local-server.node.ts";
 import type { Origin } from "../origin.ts";
 import { seedIn } from "../sites/site.ts";
 import { headersOf } from "./client.node.ts";
@@ -25,13 +24,14 @@ export interface OriginServer {
 /** Serves these origins, which are given by seed. */
 export async function serveOrigins(origins: ReadonlyMap<number, Origin>): Promise<OriginServer> {
   // Idle connections stay open, because a POST that meets a closing one cannot be repeated.
-  const server = createServer({ keepAliveTimeout: 0 }, (incoming, outgoing) => {
-    const origin = origins.get(seedIn(incoming.headers.host ?? ""));
-    if (origin === undefined) outgoing.writeHead(421).end();
-    else void respond(origin, incoming, outgoing);
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  return { port: (server.address() as AddressInfo).port, stop: () => server.close().closeAllConnections() };
+  const server = await startServer(
+    createServer({ keepAliveTimeout: 0 }, (incoming, outgoing) => {
+      const origin = origins.get(seedIn(incoming.headers.host ?? ""));
+      if (origin === undefined) outgoing.writeHead(421).end();
+      else void respond(origin, incoming, outgoing);
+    }),
+  );
+  return { port: server.port, stop: server.stop };
 }
 
 async function respond(origin: Origin, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {

@@ -2,20 +2,16 @@
 
 import { once } from "node:events";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { MiB } from "../../../config/runtime/units.ts";
 import { echoWebSocket } from "../../../origin/example/websocket.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
 
 async function connect(): Promise<WebSocket> {
-  const server = createServer().on("upgrade", echoWebSocket);
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const socket = new WebSocket(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const { host } = await serve(createServer().on("upgrade", echoWebSocket));
+  const socket = new WebSocket(`ws://${host}`);
   socket.binaryType = "arraybuffer";
-  onTestFinished(() => {
-    socket.close();
-    server.close();
-  });
+  onTestFinished(() => socket.close());
   await once(socket, "open");
   return socket;
 }

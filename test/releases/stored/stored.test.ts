@@ -2,10 +2,9 @@
 // those have only some kinds of records.
 
 import { createHmac } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { normalizeUrl } from "../../../config/runtime/url/normal-url.ts";
 import { messages } from "../../../control-plane/hub/messages.ts";
@@ -13,6 +12,7 @@ import { compareRuns } from "../../../control-plane/latency/compare/compare.ts";
 import { readSavedRun } from "../../../control-plane/latency/compare/saved-run.node.ts";
 import { checkSignature, takeSignature } from "../../../edge/action/signed-url.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
+import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 import type { Recorded, RecordedFormats } from "../compare.ts";
 import { FORMATS } from "../formats.ts";
 import { readRecord, recordsIn } from "../recorded.node.ts";
@@ -64,8 +64,7 @@ describe.each(recordsIn("stored"))("release %s", (release) => {
   );
 
   test("saved a latency run that can be compared", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "meridian-saved-"));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const folder = temporaryFolder();
     writeFileSync(join(folder, "run.json"), latency);
     const [place] = JSON.parse(latency).places;
     const later = { places: [{ name: place.name, series: { warm: { times: [7] } } }] };

@@ -4,12 +4,11 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { copyFileSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
+import { startServer } from "../../fixtures/local-server.node.ts";
 import { ROOT } from "../../tidy/source-tree.ts";
 
 const FILLER = "<p>and a biscuit</p>".repeat(200);
@@ -27,11 +26,10 @@ export type Responses = Record<string, string[]>;
 
 export async function visitWorker(checkout: string, release: string): Promise<Responses> {
   const cwd = mkdtempSync(join(tmpdir(), "meridian-worker-"));
-  const origin = createServer(({ url }, response) =>
+  const origin = await startServer(({ url }, response) =>
     response.writeHead(200, HEADERS).end(gzipSync(`<h1>tea at ${url}</h1>${FILLER}`)),
   );
-  await once(origin.listen(0, "127.0.0.1"), "listening");
-  const origins = { site: { url: `http://127.0.0.1:${(origin.address() as AddressInfo).port}` } };
+  const origins = { site: { url: origin.url } };
   const config = { origins, regions: { weur: {} }, routes: [{ name: "all", origin: "site" }] };
   writeFileSync(join(cwd, "site.mjs"), `export default ${JSON.stringify(config)};`);
   copyFileSync(join(import.meta.dirname, `${release}.worker.ts`), join(cwd, "meridian.worker.ts"));
@@ -55,7 +53,7 @@ export async function visitWorker(checkout: string, release: string): Promise<Re
   } finally {
     child.kill();
     await closed;
-    origin.close();
+    origin.stop();
     rmSync(cwd, { recursive: true });
   }
 }

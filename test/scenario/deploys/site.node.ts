@@ -1,13 +1,11 @@
 // A CDN of three regions that can be deployed again under its clients (redeployed.worker.ts), and its origin, which can
 // keep requests waiting.
 
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import type { RequestInit } from "miniflare";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { makeToken } from "../../../control-plane/deploy/secrets/new-token.node.ts";
 import { type BrowserHeaders, navigationHeaders } from "../../fixtures/browser-headers.ts";
+import { startServer } from "../../fixtures/local-server.node.ts";
 import { launchScript } from "../../fixtures/whole-script.node.ts";
 
 /** Clients at data centres that are near one region each. */
@@ -57,7 +55,7 @@ type Settings = Partial<Pick<ConfigInput, "routes" | "regions">>;
 export async function startSite(now: Settings = {}, next = now): Promise<Site> {
   const held: (() => void)[] = [];
   let respondsIn: Site["respondsIn"] = 0;
-  const origin = createServer((request, response) => {
+  const origin = await startServer((request, response) => {
     site.requests.push(`${request.method} ${request.url}`);
     request.resume();
     const respond = () => {
@@ -66,10 +64,7 @@ export async function startSite(now: Settings = {}, next = now): Promise<Site> {
     if (respondsIn === "held") held.push(respond);
     else setTimeout(respond, respondsIn);
   });
-  origin.listen(0, "127.0.0.1");
-  await once(origin, "listening");
-  const { port } = origin.address() as AddressInfo;
-  const shop = { url: `http://127.0.0.1:${port}`, shield: "enam", maxConcurrent: 16 } as const;
+  const shop = { url: origin.url, shield: "enam", maxConcurrent: 16 } as const;
   const { token, record } = makeToken({ name: "test", scopes: ["admin"] });
   const miniflare = await launchScript(
     new URL("./redeployed.worker.ts", import.meta.url),
@@ -122,8 +117,7 @@ export async function startSite(now: Settings = {}, next = now): Promise<Site> {
     },
     async stop() {
       await miniflare.dispose();
-      origin.closeAllConnections();
-      origin.close();
+      origin.stop();
     },
   };
   return site;

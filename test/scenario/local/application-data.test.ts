@@ -1,8 +1,7 @@
 // An application whose data needs request headers, behind a local run: `doctor` finds them, and `prefetch` sends them.
 
 import { mkdtemp, rm } from "node:fs/promises";
-import { createServer, type IncomingHttpHeaders, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { IncomingHttpHeaders } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -10,41 +9,41 @@ import { register as doctorCommand } from "../../../control-plane/cli/commands/d
 import { register as prefetchCommand } from "../../../control-plane/cli/commands/prefetch.node.ts";
 import { runCommand } from "../../control-plane/cli/run-command.ts";
 import { cacheStatusOf, HIT, type Running, startCdn } from "../../fixtures/cluster.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
 
 const WITH_ID = "/call/489642e7c858e3f80c55ab3a86b9fb25473a4d07dad826bb0a5cc85b59ac692f";
 const SAME_ORIGIN = ["--header", "Sec-Fetch-Site: same-origin"];
 
 let folder: string;
 let cdn: Running;
-let site: Server;
 const requests: { readonly url: string; readonly headers: IncomingHttpHeaders }[] = [];
 const requestsFor = (path: string) => requests.filter(({ url }) => url === path);
 const url = (path: string): string => `${cdn.cluster.frontDoor}${path}`;
 
+const site = await serve(({ url: path = "", headers }, response) => {
+  requests.push({ url: path, headers });
+  const send = (type: string, body: string) =>
+    void response.writeHead(200, { "content-type": type, "cache-control": "public, s-maxage=600" }).end(body);
+  if (path === "/map.xml")
+    return send("application/xml", `<urlset><url><loc>${url("/whole/mapped")}</loc></url></urlset>`);
+  if (path === "/echo")
+    return void response.writeHead(302, { location: `/logout?${headers["x-build"] ?? headers["x-api-key"]}` }).end();
+  if (path === "/data/moved") return void response.writeHead(302, { location: "/whole/target" }).end();
+  // The usual CSRF check, which falls back on Referer.
+  const isOwn = headers["sec-fetch-site"] ? headers["sec-fetch-site"] === "same-origin" : "referer" in headers;
+  const isAdmitted = path === "/versioned" ? headers["x-build"] === "build-2041" : isOwn;
+  if (!isAdmitted) return void response.writeHead(403, { "content-type": "text/plain" }).end("Forbidden");
+  if ("x-tsr-serverfn" in headers) return send("application/json", '{"result":["tea"]}');
+  send("application/json", JSON.stringify([headers["accept-language"] === "de" ? "Tee" : "tea"]));
+});
+
 beforeAll(async () => {
-  site = createServer(({ url: path = "", headers }, response) => {
-    requests.push({ url: path, headers });
-    const send = (type: string, body: string) =>
-      void response.writeHead(200, { "content-type": type, "cache-control": "public, s-maxage=600" }).end(body);
-    if (path === "/map.xml")
-      return send("application/xml", `<urlset><url><loc>${url("/whole/mapped")}</loc></url></urlset>`);
-    if (path === "/echo")
-      return void response.writeHead(302, { location: `/logout?${headers["x-build"] ?? headers["x-api-key"]}` }).end();
-    if (path === "/data/moved") return void response.writeHead(302, { location: "/whole/target" }).end();
-    // The usual CSRF check, which falls back on Referer.
-    const isOwn = headers["sec-fetch-site"] ? headers["sec-fetch-site"] === "same-origin" : "referer" in headers;
-    const isAdmitted = path === "/versioned" ? headers["x-build"] === "build-2041" : isOwn;
-    if (!isAdmitted) return void response.writeHead(403, { "content-type": "text/plain" }).end("Forbidden");
-    if ("x-tsr-serverfn" in headers) return send("application/json", '{"result":["tea"]}');
-    send("application/json", JSON.stringify([headers["accept-language"] === "de" ? "Tee" : "tea"]));
-  });
-  await new Promise<void>((resolve) => site.listen(0, "127.0.0.1", resolve));
   folder = await mkdtemp(join(tmpdir(), "meridian-data-"));
   const variantHeaders = ["Sec-Fetch-Site"];
   cdn = await startCdn({
     stateFolder: join(folder, ".meridian"),
     input: {
-      origins: { site: { url: `http://127.0.0.1:${(site.address() as AddressInfo).port}` } },
+      origins: { site: { url: site.url } },
       regions: { weur: {} },
       routes: [
         { name: "data", match: { paths: ["/data/*"] }, origin: "site", variantHeaders },
@@ -63,7 +62,6 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await cdn?.end();
-  site?.close();
   await rm(folder, { recursive: true, force: true });
 });
 

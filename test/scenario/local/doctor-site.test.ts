@@ -2,8 +2,7 @@
 // Below /mended/, the same pages have a route with the settings that the advice names.
 
 import { randomBytes, randomUUID } from "node:crypto";
-import { createServer, type IncomingHttpHeaders, type OutgoingHttpHeaders } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { TopsResponse } from "../../../control-plane/api/observe/top.ts";
@@ -13,6 +12,7 @@ import { COMPARED_FILES, COMPARED_PAGES, COMPARED_URLS } from "../../../control-
 import { ApiClient } from "../../../control-plane/operations/client.node.ts";
 import { COMPARED_BYTES } from "../../../control-plane/site/fetch-response.node.ts";
 import { type Running, startCdn } from "../../fixtures/cluster.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
 
 interface Page {
   readonly status?: number;
@@ -141,7 +141,7 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
   }),
 };
 
-const origin = createServer(({ url = "", headers }, response) => {
+const origin = await serve(({ url = "", headers }, response) => {
   requests.push(headers["x-key"] === undefined ? url : `${url} with ${headers["x-key"]}`);
   if (isAlice(headers)) requestedAsUser.add(url);
   const { status = 200, headers: pageHeaders, body = url } = PAGES[url.split("/").at(-1) ?? ""]?.(headers) ?? {};
@@ -150,16 +150,14 @@ const origin = createServer(({ url = "", headers }, response) => {
 });
 
 beforeAll(async () => {
-  await new Promise<void>((resolve) => origin.listen(0, "127.0.0.1", resolve));
-  const url = `http://127.0.0.1:${(origin.address() as AddressInfo).port}`;
   const below = (name: string) => ({ name, origin: "site", match: { paths: [`/${name}/*`] } });
   cdn = await startCdn({
     input: {
       regions: { weur: {} },
       origins: {
-        site: { url },
-        named: { url, host: "client" },
-        locked: { url, secretHeader: { name: "X-Key", secret: "SITE_KEY" } },
+        site: { url: origin.url },
+        named: { url: origin.url, host: "client" },
+        locked: { url: origin.url, secretHeader: { name: "X-Key", secret: "SITE_KEY" } },
       },
       routes: [
         {
@@ -181,10 +179,7 @@ beforeAll(async () => {
     },
   });
 });
-afterAll(async () => {
-  await cdn?.end();
-  origin.close();
-});
+afterAll(() => cdn?.end());
 
 /** The results of a comparison that begins at `page`, one on each line. */
 async function report(page: string, cookies?: readonly string[], tops?: TopsResponse): Promise<string[]> {

@@ -3,20 +3,19 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
 import { ROOT } from "../../tidy/source-tree.ts";
 
 const CLI = "node_modules/meridian/control-plane/cli/meridian.mjs";
 const STANDALONE_RELAY = `${ROOT}control-plane/relay/main.node.ts`;
 
 /** A site that also serves the project's folder, and a control API that accepts purges and creates tokens. */
-const server = createServer(async (request, response) => {
+const { url } = await serve(async (request, response) => {
   const sent = await text(request);
   if (request.url?.startsWith("/v1/")) {
     const receipt = { id: "1", state: "complete", dryRun: sent.includes("dryRun") || undefined };
@@ -27,12 +26,6 @@ const server = createServer(async (request, response) => {
   const body = request.url === "/.meridian/.gitignore" ? "*\n" : "<!doctype html><title>Tea</title><p>Tea";
   return response.writeHead(200, { "content-type": "text/html", "content-length": body.length }).end(body);
 });
-let url: string;
-beforeAll(async () => {
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-});
-afterAll(() => void server.close());
 
 let project: string;
 beforeEach(() => {

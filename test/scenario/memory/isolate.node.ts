@@ -1,8 +1,7 @@
 // One isolate with shards, hub and edge of a region, in front of an origin whose responses can hang, and its live heap
 // by the runtime's inspector.
 
-import { createServer } from "node:http";
-import { type AddressInfo, connect, type Socket } from "node:net";
+import { connect, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { convertV4MiniflareOptions, Miniflare, NoOpLog } from "miniflare";
 import { Pool } from "undici";
@@ -12,6 +11,7 @@ import { COMPATIBILITY } from "../../../control-plane/local/bundle/bundle.node.t
 import { bundleOnce } from "../../fixtures/bundle-once.node.ts";
 import { serveFilm } from "../../fixtures/film-origin.node.ts";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
+import { startServer } from "../../fixtures/local-server.node.ts";
 
 export interface Isolate {
   /** The `Host` that `get` sends. */
@@ -40,8 +40,8 @@ const UNFINISHED = Buffer.alloc(8 * MiB);
  * The origin's responses by the first part of the path: `/object/N` has 600 bytes or 60 KB; `/body/N` and `/text/N`
  * stop in the middle; `/nothing/N` never comes; `/film/N` has 40 MiB.
  */
-const startOrigin = async () => {
-  const server = createServer((request, response) => {
+const startOrigin = () =>
+  startServer((request, response) => {
     const [, kind, text] = (request.url ?? "").split("/");
     const number = Number(text);
     const headers = { "cache-control": "max-age=600", "cache-tag": `object-${number}, all` };
@@ -56,9 +56,6 @@ const startOrigin = async () => {
       response.writeHead(200, { ...headers, "content-type": "text/html" }).write(Buffer.alloc(256 * KiB, "text "));
     }
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  return { server, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
-};
 
 export async function startIsolate(shards: number): Promise<Isolate> {
   const origin = await startOrigin();
@@ -180,8 +177,7 @@ export async function startIsolate(shards: number): Promise<Isolate> {
       inspector.close();
       await pool.destroy();
       await miniflare.dispose();
-      origin.server.closeAllConnections();
-      origin.server.close();
+      origin.stop();
     },
   };
 }

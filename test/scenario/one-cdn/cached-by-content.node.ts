@@ -2,7 +2,6 @@
 // requests and GraphQL. The origin counts requests and responds with what it got.
 
 import { createHash, randomBytes } from "node:crypto";
-import { createServer } from "node:http";
 import { connect } from "node:net";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
@@ -10,11 +9,12 @@ import { gzipSync } from "node:zlib";
 import { Agent, request } from "undici";
 import { afterAll, expect, test } from "vitest";
 import { HIT } from "../../fixtures/cluster.node.ts";
-import { addSite, cdn, listen } from "./cdn.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
+import { addSite, cdn } from "./cdn.node.ts";
 
 /** Every request that the origin got, as a line. */
 const received: string[] = [];
-const origin = createServer(async (incoming, response) => {
+const origin = await serve(async (incoming, response) => {
   const chunks: Buffer[] = [];
   for await (const chunk of incoming) chunks.push(chunk);
   const content = Buffer.concat(chunks);
@@ -33,7 +33,7 @@ const agent = new Agent();
 
 afterAll(() => agent.destroy());
 
-addSite("api", { url: await listen(origin), shield: "enam" }, [
+addSite("api", { url: origin.url, shield: "enam" }, [
   { name: "graphql", match: { paths: ["/graphql"] }, safePost: "graphql" },
   { name: "search", match: { paths: ["/search/*"] }, safePost: "always" },
   { name: "orders", match: { paths: ["/order"] } },

@@ -2,9 +2,6 @@
 // file is loaded, and the CDN starts after all have. Subjects share a host, so each keeps to paths of its own. They run
 // one after the other, and cause no faults.
 
-import { once } from "node:events";
-import type { Server } from "node:http";
-import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll } from "vitest";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { type Running, startCdn } from "../../fixtures/cluster.node.ts";
@@ -21,13 +18,6 @@ export function useOneCdn(): void {
     cdn = await startCdn({ input: { origins, regions: { weur: {}, enam: {}, apac: {} }, routes } });
   });
   afterAll(() => cdn?.end());
-}
-
-/** Lets a server listen until the calling subject's tests have ended. Returns its URL. */
-export async function listen(server: Server): Promise<string> {
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  afterAll(() => server.close().closeAllConnections());
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 /** Adds an origin and its routes. Their names must differ from those of other subjects. */

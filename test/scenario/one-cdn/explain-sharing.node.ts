@@ -1,7 +1,6 @@
 // An explanation predicts how a request travels. Before each request of a sequence, `explain --live` is called, and its
 // prediction is compared with the `Cache-Status` that the request then gets, at the shield and in another region.
 
-import { createServer } from "node:http";
 import { describe, expect, test } from "vitest";
 import { explainCause } from "../../../config/runtime/explain/causes.ts";
 import { explanationSchema } from "../../../control-plane/api/observe/explanation.ts";
@@ -9,17 +8,18 @@ import { register } from "../../../control-plane/cli/commands/explain.node.ts";
 import { runCommand } from "../../control-plane/cli/run-command.ts";
 import { navigationHeaders } from "../../fixtures/browser-headers.ts";
 import { cacheStatusOf } from "../../fixtures/cluster.node.ts";
-import { addSite, cdn, listen } from "./cdn.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
+import { addSite, cdn } from "./cdn.node.ts";
 
 type Sent = Record<string, string>;
 
 // A query becomes the response's headers.
-const origin = createServer((request, response) => {
+const origin = await serve((request, response) => {
   const headers = Object.fromEntries(new URL(request.url ?? "", "http://site").searchParams);
   response.writeHead(200, { "content-type": "text/html", "cache-control": "max-age=600", ...headers }).end("page");
 });
 
-addSite("explained", { url: await listen(origin), shield: "weur" }, [
+addSite("explained", { url: origin.url, shield: "weur" }, [
   { name: "explained", match: { paths: ["/weur/*", "/apac/*", "/text"] } },
 ]);
 

@@ -1,19 +1,19 @@
 // A Next.js-like site with real processes and sockets: cached with its preset, and reported without it.
 // test/edge/serve/frameworks.test.ts checks each client's response. Also requests with empty content.
 
-import { createServer } from "node:http";
 import { request } from "undici";
 import { expect, test } from "vitest";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { cacheStatusOf, HIT } from "../../fixtures/cluster.node.ts";
 import { SITES } from "../../fixtures/framework-sites.ts";
-import { addSite, cdn, listen } from "./cdn.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
+import { addSite, cdn } from "./cdn.node.ts";
 
 const { respond } = SITES.next;
 const plain = (path: string): string => path.replace(/^\/plain/, "");
 
 /** The site. Under /plain it exists a second time, on a route without the preset. */
-const origin = createServer((incoming, response) => {
+const origin = await serve((incoming, response) => {
   if (incoming.method === "POST") {
     const { "content-length": length, "transfer-encoding": encoding } = incoming.headers;
     return void response.end(JSON.stringify({ length, encoding }));
@@ -23,7 +23,7 @@ const origin = createServer((incoming, response) => {
   response.writeHead(200, said.headers).end(said.body);
 });
 
-addSite("next", { url: await listen(origin), shield: "enam" }, [
+addSite("next", { url: origin.url, shield: "enam" }, [
   { name: "plain", match: { paths: ["/plain/*"] } },
   { name: "posts", match: { paths: ["/posts/*"] }, mode: "bypass" },
   { name: "next", framework: "next" },

@@ -1,14 +1,14 @@
 // What an unsafe request invalidates (RFC 9111 section 4.4, RFC 9875), with real processes: at once in its own region
 // and at the shield; in the other regions only on a route that sends it everywhere, through the purge log.
 
-import { createServer } from "node:http";
 import { expect, test } from "vitest";
 import { cacheStatusOf, HIT } from "../../fixtures/cluster.node.ts";
-import { addSite, cdn, listen } from "./cdn.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
+import { addSite, cdn } from "./cdn.node.ts";
 
 let version = 1;
 /** Every page belongs to the group "prices" and is fresh for an hour. A POST invalidates that group. */
-const origin = createServer((request, response) => {
+const origin = await serve((request, response) => {
   if (request.method === "POST") {
     version += 1;
     response.writeHead(200, { "cache-group-invalidation": '"prices"' }).end("changed");
@@ -17,7 +17,7 @@ const origin = createServer((request, response) => {
   }
 });
 
-addSite("groups", { url: await listen(origin), shield: "enam" }, [
+addSite("groups", { url: origin.url, shield: "enam" }, [
   { name: "loud", match: { paths: ["/loud/*"] }, invalidation: "everywhere" },
   { name: "quiet", match: { paths: ["/quiet/*"] } },
 ]);

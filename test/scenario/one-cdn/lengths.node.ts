@@ -1,15 +1,15 @@
 // A length that the sender announced reaches the receiver, whichever way the message takes through the CDN. Clients
 // need it to show progress and to resume, and some origins refuse uploads without it.
 
-import { createServer } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";
-import { addSite, cdn, listen } from "./cdn.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
+import { addSite, cdn } from "./cdn.node.ts";
 
 const CONTENT = Buffer.alloc(300_000, "content ");
 const LENGTH = `${CONTENT.length}`;
 
-const origin = createServer(async (request, response) => {
+const origin = await serve(async (request, response) => {
   const { url = "", headers } = request;
   const upload = await buffer(request);
   const body = url.endsWith("/empty") ? Buffer.alloc(0) : CONTENT;
@@ -22,7 +22,7 @@ const origin = createServer(async (request, response) => {
   else response.end(body);
 });
 
-addSite("lengths", { url: await listen(origin), shield: "enam" }, [
+addSite("lengths", { url: origin.url, shield: "enam" }, [
   { name: "bypass", match: { paths: ["/bypass/*"] }, mode: "bypass" },
   { name: "bound", match: { paths: ["/bound/*"] }, mode: "bypass", residency: ["enam"] },
   { name: "lengths", match: { paths: ["/stored/*", "/own/*", "/private/*", "/error/*"] } },

@@ -6,7 +6,8 @@ import { createServer, get, type IncomingMessage } from "node:http";
 import { expect, test } from "vitest";
 import { CLIENT_HANDSHAKE_ATTEMPTS } from "../../../edge/request/handshakes.ts";
 import { echoWebSocket } from "../../../origin/example/websocket.node.ts";
-import { addSite, cdn, listen } from "./cdn.node.ts";
+import { serve } from "../../fixtures/scoped.node.ts";
+import { addSite, cdn } from "./cdn.node.ts";
 
 let pages = 0;
 const options = {
@@ -18,7 +19,7 @@ const origin = createServer(options, (_, response) => {
   response.writeHead(200, { "cache-control": "public, max-age=600", "content-type": "text/html" }).end("a page");
 }).on("upgrade", echoWebSocket);
 
-addSite("sockets", { url: await listen(origin), shield: "weur" }, [
+addSite("sockets", { url: (await serve(origin)).url, shield: "weur" }, [
   { name: "sockets", match: { paths: ["/both", "/page", "/shared"] } },
 ]);
 

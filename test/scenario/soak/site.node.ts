@@ -1,11 +1,11 @@
 // The origin of a soak, and the CDN's configuration. A response contains the version at the time of the request,
 // however long the response then takes. So a slow response is an old one, as with real origins.
 
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
+import { startServer } from "../../fixtures/local-server.node.ts";
 import { rudeHeaders } from "../../fixtures/rude-errors.ts";
 import type { Chance } from "../../sim/chance.ts";
 import type { Book } from "./book.ts";
@@ -24,20 +24,16 @@ const ONE_DATE = "Thu, 01 Jan 2026 00:00:00 GMT";
 export async function startSite(book: Book, chance: Chance): Promise<Site> {
   const pages = new Map(PAGES.map((page) => [`${page.host}${page.path}`, page]));
   let count = 0;
-  const server = createServer((request, response) => {
+  const server = await startServer((request, response) => {
     count += 1;
     const page = pages.get(`${request.headers["x-forwarded-host"] ?? request.headers.host}${request.url}`);
     if (page === undefined) response.writeHead(404, rudeHeaders()).end();
     else void respond(request, response, page, book.version(page), delayOf(chance));
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    url: server.url,
     requests: () => count,
-    stop: async () => {
-      server.closeAllConnections();
-      await new Promise((resolve) => server.close(resolve));
-    },
+    stop: async () => server.stop(),
   };
 }
 

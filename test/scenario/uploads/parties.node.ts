@@ -1,9 +1,9 @@
 // Both ends of an upload: an origin that notes how each request ended, and a client on a raw socket.
 
-import { once } from "node:events";
-import { createServer, type IncomingMessage } from "node:http";
-import { type AddressInfo, connect } from "node:net";
+import type { IncomingMessage } from "node:http";
+import { connect } from "node:net";
 import { buffer } from "node:stream/consumers";
+import { startServer } from "../../fixtures/local-server.node.ts";
 
 /** `short` is the worst: the request ended properly, but without all of its bytes. */
 export type Ending = "open" | "whole" | "short" | "broken";
@@ -35,7 +35,7 @@ export async function startUploadOrigin(): Promise<UploadOrigin> {
       (bytes) => (bytes.equals(contentOf(Number(request.headers["x-size"] ?? 0))) ? "whole" : "short"),
       () => "broken",
     );
-  const server = createServer(async (request, response) => {
+  const server = await startServer(async (request, response) => {
     const { endings, begun, ended } = recordOf(request.url ?? "");
     const index = endings.push("open") - 1;
     if (request.headers["x-refuse"] !== undefined) {
@@ -48,13 +48,12 @@ export async function startUploadOrigin(): Promise<UploadOrigin> {
     ended.resolve();
     response.end("saved");
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
   return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    url: server.url,
     endings: (url) => [...recordOf(url).endings],
     begun: (url) => recordOf(url).begun.promise,
     ended: (url) => recordOf(url).ended.promise,
-    stop: () => void server.close().closeAllConnections(),
+    stop: server.stop,
   };
 }
 

@@ -2,13 +2,14 @@
 // installed. Those of zsh and fish are checked for every command.
 
 import { execFileSync, spawnSync } from "node:child_process";
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Command } from "commander";
 import { beforeAll, describe, expect, it } from "vitest";
 import { completableCommands, completionScript } from "../../../../control-plane/cli/commands/completion.node.ts";
 import { buildProgram } from "../../../../control-plane/cli/program.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 
 let program: Command;
 // Loading every command takes seconds on a busy machine. The timeout is not an assertion.
@@ -19,7 +20,7 @@ beforeAll(async () => {
 /** Completes each line at its end, in one bash: what it offers, in order. */
 function completeInBash(lines: readonly string[], folder = tmpdir()): string[][] {
   const script = completionScript("bash", completableCommands(program), "/a folder/it's/meridian.mjs");
-  const file = join(mkdtempSync(join(tmpdir(), "meridian-")), "completion.bash");
+  const file = join(temporaryFolder(), "completion.bash");
   const calls = lines.map((line) => {
     const words = line.split(" ");
     return `COMP_WORDS=(${words.map((word) => `'${word}'`).join(" ")}); COMP_CWORD=${words.length - 1}; COMPREPLY=(); _meridian; echo "\${COMPREPLY[*]}"`;
@@ -46,7 +47,7 @@ it.each([
   ["meridian latency --url ", []],
   ["meridian completion ", ["bash", "zsh", "fish"]],
 ])("bash completes %j", (line, expected) => {
-  const folder = mkdtempSync(join(tmpdir(), "meridian-"));
+  const folder = temporaryFolder();
   writeFileSync(join(folder, "report.html"), "");
   expect(completeInBash([line], folder)).toEqual([expected]);
 });

@@ -1,32 +1,26 @@
 // `meridian latency --page` and `--header` from the options to the exit code, against a site behind a fake cache.
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { createServer, type IncomingHttpHeaders, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import type { IncomingHttpHeaders } from "node:http";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { register } from "../../../../control-plane/cli/commands/latency.node.ts";
 import type { LatencyReport } from "../../../../control-plane/latency/report.ts";
+import { serve, temporaryFolder } from "../../../fixtures/scoped.node.ts";
 import { runCommand } from "../run-command.ts";
 
 let folder: string;
-let servers: Server[];
 let requests: { readonly server: string; readonly url: string; readonly headers: IncomingHttpHeaders }[];
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "meridian-"));
+  folder = temporaryFolder();
   mkdirSync(join(folder, ".meridian"));
-  [servers, requests] = [[], []];
-});
-afterEach(() => {
-  for (const server of servers) server.close().closeAllConnections();
-  rmSync(folder, { recursive: true });
+  requests = [];
 });
 
 /** The site repeats `X-Key` in its links and redirects. Each region caches by host and URL, and warms the others with styles. */
 async function listen(name: string, keyed: "by-host" | "by-path" = "by-host"): Promise<string> {
   const cached = new Set<string>();
-  const server = createServer(({ url = "", headers }, response) => {
+  const server = await serve(({ url = "", headers }, response) => {
     requests.push({ server: name, url, headers });
     const region = /^JP|,1\d\d/.test(String(headers["meridian-from"])) && name !== "deployment" ? "apac" : "enam";
     const key = `${url.endsWith(".css") ? "" : region} ${keyed === "by-host" ? headers.host : ""}${url}`;
@@ -41,9 +35,7 @@ async function listen(name: string, keyed: "by-host" | "by-path" = "by-host"): P
     cached.add(key);
     response.end(`<link rel=stylesheet href=/a.css><img src=/${secret}/b.png?key=${secret}><img src=/gone.png>`);
   });
-  servers.push(server);
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return server.url;
 }
 
 async function startLocalRun(keyed?: "by-path"): Promise<void> {

@@ -1,11 +1,11 @@
 // `meridian observe` with stand-ins for Prometheus and Grafana: what it tells them, and that both stop with it. The
 // real Prometheus runs in test/scenario/alerts.test.ts.
 
-import { chmod, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { beforeAll, expect, test } from "vitest";
 import { register } from "../../../../control-plane/cli/commands/observe.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 import { needs } from "../../../fixtures/systems.ts";
 import { runCommand } from "../run-command.ts";
 
@@ -18,10 +18,9 @@ writeFileSync(__filename + ".seen", JSON.stringify({ args: process.argv.slice(2)
 require("node:http").createServer((_, answer) => answer.end()).listen(${port}, "127.0.0.1");
 `;
 
-let folder: string;
+const folder = temporaryFolder();
 let searchPath: string;
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "meridian-observe-"));
   const programs = {
     "prometheus/bin/prometheus": standIn('process.argv.find((one) => one.includes("listen")).split(":").at(-1)'),
     "grafana/bin/grafana": standIn("process.env.GF_SERVER_HTTP_PORT"),
@@ -36,7 +35,6 @@ beforeAll(async () => {
   await mkdir(join(folder, ".meridian"));
   searchPath = ["prometheus", "grafana"].map((name) => join(folder, name, "bin")).join(delimiter);
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
 
 const seenBy = async (program: string) =>
   JSON.parse(await readFile(join(folder, `${program}.seen`), "utf8")) as {

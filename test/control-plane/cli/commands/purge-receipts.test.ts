@@ -2,13 +2,13 @@
 // saved one, and the claims that it prints. Each forgery here would pass without the signature check.
 
 import { generateKeyPairSync, sign } from "node:crypto";
-import { mkdtempSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { canonicalJson } from "../../../../control-plane/api/purges/canonical-json.ts";
 import { receiptSigner } from "../../../../control-plane/api/purges/receipt-signer.worker.ts";
 import { register } from "../../../../control-plane/cli/commands/purge.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 import { FakeApi, KEYS, problemReply, RECEIPT, REGION_LIST, type Responder, signed } from "../fake-api.ts";
 import { runCommand } from "../run-command.ts";
 
@@ -18,7 +18,7 @@ beforeEach(() => {
 });
 afterEach(() => api.stop());
 
-const folder = mkdtempSync(join(tmpdir(), "meridian-verify-"));
+const folder = temporaryFolder();
 function fileOf(name: string, value: unknown): string {
   const file = join(folder, name);
   writeFileSync(file, typeof value === "string" ? value : JSON.stringify(value));

@@ -1,8 +1,6 @@
 // Whether a host reaches a deployment, from its responses and under a clock that only pauses advance.
 
-import { once } from "node:events";
 import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
 import type { AccountHosts } from "../../../../control-plane/deploy/account/attachments.ts";
 import { arrivalPorts } from "../../../../control-plane/deploy/arrival/arrival.node.ts";
@@ -14,6 +12,7 @@ import {
 } from "../../../../control-plane/deploy/arrival/arrival.ts";
 import { type HostResponse, whyBroken } from "../../../../control-plane/deploy/arrival/first-page.ts";
 import { connectionError } from "../../../../control-plane/site/connection-errors.ts";
+import { serve } from "../../../fixtures/scoped.node.ts";
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -160,15 +159,15 @@ test.each([
 
 test("a host is contacted through the proxy, whose refusal is a reported failure, not an exception", async () => {
   const wanted: unknown[] = [];
-  const proxy = createServer().on("connect", ({ url }, socket) => {
-    wanted.push(url);
-    socket.end("HTTP/1.1 502 Bad Gateway\r\n\r\n");
-  });
-  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  const proxy = await serve(
+    createServer().on("connect", ({ url }, socket) => {
+      wanted.push(url);
+      socket.end("HTTP/1.1 502 Bad Gateway\r\n\r\n");
+    }),
+  );
   vi.stubEnv("CLOUDFLARE_API_BASE_URL", "http://127.0.0.1:1");
-  vi.stubEnv("https_proxy", `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
+  vi.stubEnv("https_proxy", proxy.url);
   const response = await arrivalPorts().fetchHost?.("https://localhost:1/", {});
-  proxy.close();
   expect(wanted).toEqual(["localhost:1"]);
   expect(response).toMatchObject({ error: { kind: "connection" } });
 });
@@ -181,13 +180,8 @@ test.each([
   ],
   ["an error that has not passed Meridian is read", {}, "error code: 1102"],
 ])("%s", async (_, headers, body) => {
-  const site = createServer((_request, response) => response.writeHead(503, headers).end("error code: 1102"));
-  await once(site.listen(0, "127.0.0.1"), "listening");
+  const site = await serve((_request, response) => response.writeHead(503, headers).end("error code: 1102"));
   vi.stubEnv("no_proxy", "*");
-  const hostResponse = await arrivalPorts().fetchHost?.(
-    `http://127.0.0.1:${(site.address() as AddressInfo).port}/`,
-    {},
-  );
-  site.close();
+  const hostResponse = await arrivalPorts().fetchHost?.(`${site.url}/`, {});
   expect(hostResponse).toMatchObject({ status: 503, body });
 });

@@ -1,13 +1,13 @@
 // Settings of wrangler.toml that would break Meridian's guarantees are refused, each with advice.
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import type { PlatformSettings } from "../../../../config/deployment/platform-settings.ts";
 import { validate } from "../../../../config/schema/validate.ts";
 import { checkPlatform } from "../../../../control-plane/deploy/checks/platform-checks.ts";
 import { readSettings } from "../../../../control-plane/deploy/wrangler/read-settings.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 
 const configOf = (origin: object = {}) => {
   const checked = validate({
@@ -87,8 +87,7 @@ test("the project's own settings, other routes, and an origin with its own host 
 });
 
 describe("Workers Cache is refused where it is in front of the default entrypoint", () => {
-  const folder = mkdtempSync(join(tmpdir(), "meridian-workers-cache-"));
-  afterAll(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   const entry = (name: string, enabled: boolean): string =>
     `exports.${name} = { type = "worker", cache = { enabled = ${enabled} } }`;
   const [ALL, OWN] = ["wrangler.toml: cache.enabled", "wrangler.toml: exports.default.cache.enabled"];
@@ -125,9 +124,8 @@ describe("a route with images", () => {
   test.for([
     ["wrangler.toml", "LINE"],
     ["wrangler.jsonc", '{ LINE "workers_dev": true }'],
-  ])("is refused until %s has the line that is named", ([name, text], { onTestFinished }) => {
-    const folder = mkdtempSync(join(tmpdir(), "meridian-images-"));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+  ])("is refused until %s has the line that is named", ([name, text]) => {
+    const folder = temporaryFolder();
     const file = join(folder, name);
     const findings = checkPlatform({ file }, config);
     expect(findings).toMatchObject([{ severity: "error", path: "route all: images" }]);

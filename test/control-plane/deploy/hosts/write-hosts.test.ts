@@ -1,14 +1,14 @@
 // Writing a first deployment's hosts into files as users have them. wrangler and the configuration's loader read the result.
 
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { ingressOf } from "../../../../config/deployment/platform-settings.ts";
 import { configurationWithControlHost } from "../../../../control-plane/deploy/hosts/host-edits.ts";
 import { editedBytes, writeHosts } from "../../../../control-plane/deploy/hosts/write-hosts.node.ts";
 import { readSettings } from "../../../../control-plane/deploy/wrangler/read-settings.node.ts";
 import { loadConfiguration } from "../../../../control-plane/local/prepare/configuration.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 import { ROOT } from "../../../tidy/source-tree.ts";
 
 const controlHost = "cdn-control.example.com";
@@ -21,8 +21,7 @@ const MODULE = `// Not this: export default {\nconst defineConfig = (config) => 
 const TOML = '# Ours\nname = "cdn" # short\n\nmain = "worker.js"\n';
 
 function makeFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), "meridian-hosts-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   return folder;
 }
 

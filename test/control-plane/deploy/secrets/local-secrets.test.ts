@@ -1,16 +1,15 @@
 // Which values of `.dev.vars` and `.env` a deployment needs as secrets.
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { localSecrets } from "../../../../control-plane/deploy/secrets/local-secrets.node.ts";
 import { describeMissingSecrets } from "../../../../control-plane/deploy/secrets/missing-secrets.ts";
 import { readSettings } from "../../../../control-plane/deploy/wrangler/read-settings.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 
 async function needed(files: Readonly<Record<string, string>>, environment?: string): Promise<string[]> {
-  const folder = mkdtempSync(join(tmpdir(), "meridian-secrets-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   for (const [name, text] of Object.entries({ "wrangler.toml": 'name = "cdn"\n[env.staging]\n', ...files }))
     writeFileSync(join(folder, name), text);
   const settings = readSettings(environment, join(folder, "wrangler.toml"));

@@ -1,9 +1,8 @@
 // Whose trial a project may delete after it was renamed, moved or copied, and how the commands name that trial.
 
-import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { TRIAL_BINDING } from "../../../../config/deployment/trial.ts";
 import {
   deleteTrial,
@@ -15,6 +14,7 @@ import { readRecord, recordFileOf, writeRecord } from "../../../../control-plane
 import { describeRecorded, redeployCommand } from "../../../../control-plane/deploy/trial/reminders.node.ts";
 import { deployQuestion } from "../../../../control-plane/deploy/trial/text.node.ts";
 import { trialNames } from "../../../../control-plane/deploy/trial/workers.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 import { servedAccount } from "../served-account.node.ts";
 
 const SHOP = ["shop-trial", "shop-trial-control"];
@@ -23,8 +23,7 @@ const SHOP = ["shop-trial", "shop-trial-control"];
 async function deployed(options = "--trial") {
   const { cloud, account } = await servedAccount();
   for (const name of SHOP) cloud.addWorker(name, "", [{ type: "version_metadata", name: TRIAL_BINDING }]);
-  const scratch = mkdtempSync(join(tmpdir(), "meridian-records-"));
-  onTestFinished(() => rmSync(scratch, { recursive: true }));
+  const scratch = temporaryFolder();
   const [state, elsewhere] = [join(scratch, "original"), join(scratch, "other")];
   mkdirSync(state);
   const file = recordFileOf(state, account.id);

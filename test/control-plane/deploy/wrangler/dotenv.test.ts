@@ -1,15 +1,14 @@
 // Meridian reads `.env` files without loading wrangler, and must find the same login and account as wrangler does.
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as fc from "fast-check";
-import { afterAll, expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { dotenvFiles, readDotenv } from "../../../../control-plane/deploy/wrangler/dotenv.node.ts";
 import { wrangler } from "../../../../control-plane/deploy/wrangler/library.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "meridian-dotenv-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = temporaryFolder();
 
 const NAMES = ["A", "B", "C"];
 const FILES = dotenvFiles("staging");

@@ -1,16 +1,15 @@
 // The environment and the variables that wrangler would use. test/package/first-deployment.test.ts has wrangler itself.
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { selectionFor } from "../../../../control-plane/deploy/wrangler/wrangler-variables.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 
 type Texts = Readonly<Record<string, string>>;
 
 function select(option: string | undefined, shell: Texts, files: Texts) {
-  const folder = mkdtempSync(join(tmpdir(), "meridian-variables-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   const own = process.env;
   process.env = { ...shell };

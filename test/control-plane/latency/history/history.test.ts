@@ -1,7 +1,6 @@
 // The history of runs: what a line keeps, how the latest run is evaluated, and the file's limit.
 
-import { mkdtempSync, readFileSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { millis } from "../../../../config/runtime/units.ts";
@@ -9,6 +8,7 @@ import { historyLine, readHistory, trendsOf } from "../../../../control-plane/la
 import { appendToHistory, readHistoryFile } from "../../../../control-plane/latency/history/history-file.node.ts";
 import { repeatEvery } from "../../../../control-plane/latency/history/schedule.ts";
 import type { LatencyReport } from "../../../../control-plane/latency/report.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 import { reportOf } from "../report-of.ts";
 
 const lineOf = (p50: number, changes: Partial<LatencyReport> = {}): string =>
@@ -47,7 +47,7 @@ it("damaged lines are left out, and named", () => {
 });
 
 it("the file never exceeds its limit for long, and keeps the newest lines whole", async () => {
-  const file = join(mkdtempSync(join(tmpdir(), "meridian-")), "new", "latency.jsonl");
+  const file = join(temporaryFolder(), "new", "latency.jsonl");
   expect(await readHistoryFile(file)).toBe("");
   for (let run = 0; run < 100; run++) {
     await appendToHistory(file, `{"run":${run}}`, 200);

@@ -2,12 +2,12 @@
 // server's source (jsdelivr/globalping: the schemas of measurements, and the middleware that validates).
 // No test contacts the real one.
 
-import { createServer, type Server } from "node:http";
-import { type AddressInfo, isIP } from "node:net";
-import { afterEach, expect, it } from "vitest";
+import { isIP } from "node:net";
+import { expect, it } from "vitest";
 import * as z from "zod";
 import { millis } from "../../../../config/runtime/units.ts";
 import { measureByGlobalping } from "../../../../control-plane/latency/probes/globalping.node.ts";
+import { serve } from "../../../fixtures/scoped.node.ts";
 
 interface ApiRequest {
   readonly method: string;
@@ -15,9 +15,6 @@ interface ApiRequest {
   readonly body: unknown;
 }
 type ApiReply = readonly [status: number, body: unknown, headers?: Readonly<Record<string, string>>];
-
-let server: Server | undefined;
-afterEach(() => server?.close());
 
 /** The server's strings are never empty, its objects have no unknown keys, and a host name has no final dot. */
 const word = z.string().min(1, "is not allowed to be empty");
@@ -52,7 +49,7 @@ function refusalOf(body: unknown): ApiReply | undefined {
 /** Starts a fake API that refuses invalid measurements, and else sends these responses, the last one repeatedly. */
 async function fakeApi(...responses: ApiReply[]): Promise<{ api: string; requests: ApiRequest[] }> {
   const requests: ApiRequest[] = [];
-  server = createServer(async (request, response) => {
+  const server = await serve(async (request, response) => {
     const chunks: Buffer[] = [];
     for await (const chunk of request) chunks.push(chunk);
     const text = Buffer.concat(chunks).toString();
@@ -65,8 +62,7 @@ async function fakeApi(...responses: ApiReply[]): Promise<{ api: string; request
     const [status, body, headers] = refusal ?? (responses[Math.min(requests.length, responses.length) - 1] as ApiReply);
     response.writeHead(status, { "content-type": "application/json", ...headers }).end(JSON.stringify(body));
   });
-  await new Promise<void>((resolve) => server?.listen(0, "127.0.0.1", resolve));
-  return { api: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, requests };
+  return { api: server.url, requests };
 }
 
 const created = (id: string): ApiReply => [202, { id, probesCount: 3 }, { location: `/v1/measurements/${id}` }];

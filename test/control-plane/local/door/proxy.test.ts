@@ -2,20 +2,15 @@
 // in a second write can cost the response. A reader may get two writes as one, so these tests watch the writer.
 
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
-import { once } from "node:events";
-import { type ClientRequest, createServer, type RequestListener } from "node:http";
-import { type AddressInfo, connect } from "node:net";
+import type { ClientRequest, RequestListener } from "node:http";
+import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { Client } from "../../../../control-plane/local/door/client.node.ts";
 import { hand } from "../../../../control-plane/local/door/proxy.node.ts";
+import { serve } from "../../../fixtures/scoped.node.ts";
 
-async function listen(listener: RequestListener): Promise<number> {
-  const server = createServer(listener);
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => server.close().closeAllConnections());
-  return (server.address() as AddressInfo).port;
-}
+const listen = async (listener: RequestListener): Promise<number> => (await serve(listener)).port;
 
 /** Records each write of Node's HTTP client to the operating system. */
 function recordWrites(): string[] {

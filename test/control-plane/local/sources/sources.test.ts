@@ -1,9 +1,8 @@
 // Which saves a local run notices, and when.
 
-import { mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { loadSourceAgain } from "../../../../control-plane/local/sources/config-source.node.ts";
 import {
   LOOKS_AT_NOTHING,
@@ -11,9 +10,9 @@ import {
   stamp,
   WatchedFiles,
 } from "../../../../control-plane/local/sources/stamps.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "meridian-sources-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const folder = temporaryFolder();
 
 function watch(name: string, text = "one") {
   const [file, stamps]: [string, Stamps] = [join(folder, name), new Map()];

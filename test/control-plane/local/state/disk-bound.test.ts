@@ -1,21 +1,20 @@
 // What bounds the state folder of a local run: the size of its disk caches, their files at a start, and its logs.
 
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import { KiB, MiB } from "../../../../config/runtime/units.ts";
 import { type ConfigInput, configSchema } from "../../../../config/schema/schema.ts";
 import { withLocalDiskCaches } from "../../../../control-plane/local/prepare/effective-config.ts";
 import { LOG_BYTES, LogFile } from "../../../../control-plane/local/state/log-file.node.ts";
 import { shrinkDiskCaches } from "../../../../control-plane/local/state/shrink-disk-caches.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 
 let folder: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "meridian-disk-"));
+  folder = temporaryFolder();
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 describe("the disk caches of a local run", () => {
   const SITE = { origins: { site: { url: "https://site.example" } }, routes: [{ name: "all", origin: "site" }] };

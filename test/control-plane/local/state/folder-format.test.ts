@@ -1,16 +1,15 @@
 // The format number of the state folder, with real files.
 
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { checkFolderFormat, markFolder } from "../../../../control-plane/local/state/folder-format.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 
 let folder: string;
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "meridian-format-"));
+  folder = temporaryFolder();
 });
-afterEach(() => rm(folder, { recursive: true, force: true }));
 
 const number = (): Promise<string> => readFile(join(folder, "format"), "utf8");
 

@@ -1,17 +1,16 @@
 // What becomes of an earlier release's tokens.json. test/scenario/local/tokens.test.ts imports one into real hubs.
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import type { Refusal } from "../../../../control-plane/hub/commands.ts";
 import { importTokens } from "../../../../control-plane/local/state/import-tokens.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 
 const RECORDS = JSON.stringify(["a", "b", "c"].map((name) => ({ name, sha256: name.repeat(64), scopes: ["read"] })));
 
 function folderWith(text: string): string {
-  const folder = mkdtempSync(join(tmpdir(), "meridian-import-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   writeFileSync(join(folder, "tokens.json"), text);
   return folder;
 }

@@ -1,11 +1,10 @@
 // Damaged databases of regions: which are moved aside, and when the start is refused. First the rule as a table, then
 // real files.
 
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import { moveCommand } from "../../../../control-plane/input/shell-word.ts";
 import { userShell } from "../../../../control-plane/input/user-shell.node.ts";
@@ -17,6 +16,7 @@ import {
 } from "../../../../control-plane/local/state/database-damage.ts";
 import { mendDatabases } from "../../../../control-plane/local/state/mend-databases.node.ts";
 import { StateFolder } from "../../../../control-plane/local/state/state-folder.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 
 const damage = (region: RegionId, holds: DamagedDatabase["holds"]): DamagedDatabase => ({
   region,
@@ -80,7 +80,7 @@ describe("a start", () => {
   ];
 
   beforeEach(async () => {
-    path = await mkdtemp(join(tmpdir(), "meridian-databases-"));
+    path = temporaryFolder();
     notices.length = 0;
     for (const region of ["weur", "enam"] as const) {
       for (const name of [HUB, HUB_BOOKS, METER]) {
@@ -95,7 +95,6 @@ describe("a start", () => {
       }
     }
   });
-  afterEach(() => rm(path, { recursive: true, force: true }));
 
   const garble = async (name: string, region: RegionId = "weur"): Promise<void> => {
     const whole = await readFile(file(region, name));

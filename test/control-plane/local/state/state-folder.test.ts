@@ -1,25 +1,24 @@
 // The state folder after full disks, power cuts and manual edits: which files are recreated, which are reported, and
 // that nothing is deleted.
 
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import type { RunRecord } from "../../../../control-plane/local/state/state-files.ts";
 import { StateFolder } from "../../../../control-plane/local/state/state-folder.node.ts";
 import { isRunning } from "../../../../control-plane/local/supervision/processes.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 import { needs } from "../../../fixtures/systems.ts";
 
 let path: string;
 let folder: StateFolder;
 let notices: string[];
 beforeEach(async () => {
-  path = await mkdtemp(join(tmpdir(), "meridian-state-"));
+  path = temporaryFolder();
   notices = [];
   folder = new StateFolder(path, (text) => notices.push(text));
   await folder.prepare();
 });
-afterEach(() => rm(path, { recursive: true, force: true }));
 
 const put = (name: string, text: string): Promise<void> => writeFile(join(path, name), text);
 const aside = async (name: string): Promise<string | undefined> =>

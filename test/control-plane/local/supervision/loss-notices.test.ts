@@ -1,15 +1,14 @@
 // The local run's notice about headers that a deployment may not get.
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import { logLine } from "../../../../config/runtime/log-line.ts";
 import { lossNotices } from "../../../../control-plane/local/supervision/loss-notices.node.ts";
+import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 
 test("each origin's loss is reported once, unless a binding leads to that origin", () => {
-  const folder = mkdtempSync(join(tmpdir(), "meridian-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const folder = temporaryFolder();
   const file = join(folder, "wrangler.toml");
   writeFileSync(file, '# binding = "ORIGIN_SHOP"\nservices = [{ binding = "ORIGIN_SHOP_API", service = "api" }]\n');
   const notices: string[] = [];
