@@ -1,6 +1,7 @@
 // Classifies a shard's response. On the wire, optional members of its metadata say what kind it is (wire.ts). They are
 // read here, once, so that the edge handles a closed set of replies.
 
+import type { Detail } from "../http/cache-status.ts";
 import type { UpstreamResponse } from "./tier.ts";
 import type { CopyGrant, ManifestMeta, ResponseMeta, ShareGrant } from "./wire.ts";
 
@@ -26,7 +27,7 @@ export type Content = Grants &
 export type Referral = Grants & {
   readonly kind: "referral";
   readonly response: UpstreamResponse;
-  readonly reason: string;
+  readonly reason: Detail;
 };
 
 /** The copy that the edge has is the right response. */

@@ -1,80 +1,48 @@
-// Every `detail` that a visitor can find in `Cache-Status` has a row in the reference.
+// Every `detail` that a visitor can find in `Cache-Status` has a row in the reference. The compiler lets `edge/` use only
+// the words of the type `Detail`. Its causes and error codes are keys of the tables that errors.md is generated from.
 
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { IMAGE_REASONS } from "../../config/runtime/explain/image-reasons.ts";
-import { ROOT, readTree } from "../tidy/source-tree.ts";
-import { kindOf, propertyOf, Tracer } from "./details.ts";
-import { errorsIn, originErrors } from "./error-codes.ts";
+import { ROOT, readTree, withoutComments } from "../tidy/source-tree.ts";
 
-const files = readTree(".ts").filter(({ path }) => path.startsWith("edge/"));
+const read = (path: string): string => readFileSync(ROOT + path, "utf8");
+const wordsIn = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(([, word = ""]) => word);
 
-/** Where the expressions that the tracer cannot follow get their values. A new such expression needs a row. */
-const SOURCES: Readonly<Record<string, (tracer: Tracer) => void>> = {
-  ".askedAs": (tracer) => tracer.words.add("earlier-owner"),
-  ".cause": (tracer) => tracer.property("cause", (object) => kindOf(object) === "compare"),
-  ".code": (tracer) => {
-    for (const error of [...errorsIn(files), ...originErrors()]) tracer.words.add(error.replace(/^\d+ /, ""));
-  },
-  // The detail of another outcome, which is followed there.
-  ".detail": () => undefined,
-  ".failure": (tracer) => tracer.type("ChangeFailure"),
-  ".fallback": (tracer) => tracer.property("fallback"),
-  ".foundIn": (tracer) => tracer.type("Hit", "from"),
-  ".from": (tracer) => {
-    tracer.type("Hit", "from");
-    tracer.type("FoundCopy", "from");
-  },
-  ".kind": (tracer) => {
-    tracer.type("ReadContent", "kind");
-    tracer.type("NoSegment", "kind");
-  },
-  ".privateBy": (tracer) => tracer.property("privateBy"),
-  ".reason": (tracer) => {
-    tracer.property("reason", (object) => kindOf(object) === "unstored" || !!propertyOf(object, "isShareable"));
-    for (const type of ["StoreRefusal", "PrivateReason", "Disagreement"]) tracer.type(type);
-  },
-  ".unkeyed": (tracer) => tracer.property("unkeyed", (_, path) => path.startsWith("edge/request/")),
-  "invalidate()": (tracer) => tracer.type("ChangeFailure"),
-};
+const TYPES = "edge/http/cache-status.ts";
+const definitionOf = (type: string): string => read(TYPES).split(`type ${type} =`)[1]?.split(";")[0] ?? "";
+const membersOf = (type: string): string[] => wordsIn(definitionOf(type), /"([\w-]+)"/g);
 
-/** Members of the types above that a condition keeps out of `detail`. */
-const EXCLUDED = ["memory", "whole", "failed"];
-/** Outcomes of a segment, a widened range or a replaced version. Meridian handles these itself, and sends the visitor another response. */
-const INTERNAL = ["absent", "other-version", "replaced", "widened-range"];
-
-const tracer = new Tracer(files).details();
-for (const follow of Object.values(SOURCES)) follow(tracer);
-
-const pageOf = (name: string): string => readFileSync(`${ROOT}docs/reference/${name}.md`, "utf8");
+const source = readTree(".ts")
+  .filter(({ path }) => path.startsWith("edge/") && path !== TYPES)
+  .map(({ text }) => withoutComments(text))
+  .join("\n");
 
 /** The words in the first column of a text's tables. */
-const rowsOf = (text: string): string[] =>
-  [...text.matchAll(/^\| `([\w-]+)`/gm)].map(([, word = ""]) => word.replace(/-\d{3}$/, "-STATUS"));
+const rowsOf = (text: string): string[] => wordsIn(text, /^\| `([\w-]+)`/gm);
 
-const [causes = "", images = ""] = pageOf("errors").split("\n## Original images\n");
-const hits = rowsOf(pageOf("caching").split("\n## Details in Cache-Status\n")[1]?.split("\n## ")[0] ?? "");
+const [causes = "", images = ""] = read("docs/reference/errors.md").split("\n## Original images\n");
+const hitsSection = read("docs/reference/caching.md").split("\n## Details in Cache-Status\n")[1]?.split("\n## ")[0];
+const hits = rowsOf(hitsSection ?? "").slice(1);
 
-test("the source of every detail is known (add a new one to SOURCES)", () => {
-  expect([...tracer.open].sort()).toEqual(Object.keys(SOURCES).sort());
+test("the type has no other part than those that are checked here", () => {
+  expect(definitionOf("Detail")).toMatch(
+    /^ HitDetail \| InternalDetail \| Cause \| ErrorCode \| `origin-\$\{number\}`$/,
+  );
 });
 
-test("every detail is explained (add it to docs/reference/caching.md or config/runtime/explain/causes.ts)", () => {
-  const known = new Set([...rowsOf(causes), ...hits, ...EXCLUDED, ...INTERNAL]);
-  expect([...tracer.words].filter((word) => !known.has(word))).toEqual([]);
+test("the table of hits has each detail of a hit, and no other", () => {
+  expect(hits.toSorted()).toEqual(membersOf("HitDetail").sort());
+});
+
+test("every other detail is explained (add it to config/runtime/explain/causes.ts)", () => {
+  const named = wordsIn(read("config/runtime/explain/causes.ts"), /^ {2}"?([\w-]+)"?: \{/gm);
+  const inStrings = wordsIn(source, /;detail=([\w-]+)/g);
+  const known = new Set([...rowsOf(causes), ...hits]);
+  expect([...named, ...inStrings, "origin-503"].filter((word) => !known.has(word))).toEqual([]);
   expect(rowsOf(images)).toEqual(expect.arrayContaining(Object.keys(IMAGE_REASONS)));
 });
 
-test("the table of hits and the exceptions name only words of the source", () => {
-  expect([...hits.slice(1), ...EXCLUDED, ...INTERNAL].filter((word) => !tracer.words.has(word))).toEqual([]);
-});
-
-test.each([
-  ['const a = { kind: "hit", detail: b ? "one" : undefined };', ["one"]],
-  ['const NEW = "one"; function f(why = NEW) { return { kind: "stale", detail: why }; } f("two");', ["one", "two"]],
-  ['const why = () => "one"; const a = { kind: "failed", detail: why() };', ["one"]],
-  ['const a = "meridian-edge;hit;detail=one"; // ;detail=two', ["one"]],
-  ['const a = { kind: "invalid", detail: "A sentence." };', []],
-])("finds the details of %j", (text, words) => {
-  expect([...new Tracer([{ path: "edge/a.ts", text }]).details().words]).toEqual(words);
+test("the details of hits and the internal ones are words of the source", () => {
+  expect([...hits, ...membersOf("InternalDetail")].filter((word) => !source.includes(`"${word}"`))).toEqual([]);
 });

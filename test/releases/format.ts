@@ -7,6 +7,7 @@ import type { Bytes, EpochMillis, Millis, Seconds } from "../../config/runtime/u
 import type { ControlEvent, MembershipEvent, MinVersion, Scope } from "../../control-plane/purge/event.ts";
 import type { Dot } from "../../control-plane/purge/vector.ts";
 import type { PurgeRecord, Settles } from "../../control-plane/purge/wire.ts";
+import type { Detail } from "../../edge/http/cache-status.ts";
 
 /** Types that several messages contain. Each has a format of its own in formats.ts; messages only name it. */
 interface Named {
@@ -52,10 +53,11 @@ type FreeKey<T> =
 
 /**
  * "text", "number", "boolean", or a literal; `[part]` for a list; `{ "[text]": part }` for values by a free key; a
- * union of texts as keys with empty values; a union of objects by `kind`; or the members of an object.
+ * union of texts as keys with empty values; a union of objects by `kind`; or the members of an object. A `Detail` is a
+ * text, because its reader accepts words that it does not know.
  */
 export type Format<T> = [T] extends [string]
-  ? string extends T
+  ? Detail extends T
     ? "text"
     : { readonly [Word in T]: "" }
   : [T] extends [number]
