@@ -36,4 +36,14 @@ export class Condition {
     }
     return holds();
   }
+
+  /** Like `until`, but the wait also ends when `work` is done. */
+  untilDone(work: Promise<unknown>, duration: Millis, holds = (): boolean => false): Promise<boolean> {
+    let isDone = false;
+    void work.then(() => {
+      isDone = true;
+      this.notify();
+    });
+    return this.until(() => isDone || holds(), duration);
+  }
 }

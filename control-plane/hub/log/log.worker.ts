@@ -6,7 +6,7 @@
 
 import { HUB_DATABASE } from "../../../config/runtime/stored/databases.ts";
 import { migrateDatabase } from "../../../config/runtime/stored/migrate-database.ts";
-import { type EpochMillis, epochMillis, KiB } from "../../../config/runtime/units.ts";
+import { type EpochMillis, KiB } from "../../../config/runtime/units.ts";
 import type { ControlEvent, PurgeEvent } from "../../purge/event.ts";
 import { type LogPosition, newestFirst } from "../../purge/log-order.ts";
 import { EVERYTHING } from "../../purge/scope.ts";
@@ -243,14 +243,8 @@ export class SqlLog implements EventLog {
   }
 
   appliedAt(dot: Dot): EpochMillis | undefined {
-    const [row] = this.#sql
-      .exec<{ at: number | null }>(
-        "SELECT applied_at AS at FROM events WHERE hub = ? AND counter = ?",
-        dot.hub,
-        dot.counter,
-      )
-      .toArray();
-    return row === undefined || row.at === null ? undefined : epochMillis(row.at);
+    const query = "SELECT applied_at AS at FROM events WHERE hub = ? AND counter = ?";
+    return this.#sql.exec<{ at: EpochMillis | null }>(query, dot.hub, dot.counter).toArray()[0]?.at ?? undefined;
   }
 
   markApplied(dots: readonly Dot[], at: EpochMillis): void {
@@ -263,10 +257,8 @@ export class SqlLog implements EventLog {
   }
 
   completeAt({ hub, counter }: Dot): EpochMillis | undefined {
-    const [row] = this.#sql
-      .exec<{ at: number }>("SELECT at FROM completions WHERE hub = ? AND counter = ?", hub, counter)
-      .toArray();
-    return row === undefined ? undefined : epochMillis(row.at);
+    const query = "SELECT at FROM completions WHERE hub = ? AND counter = ?";
+    return this.#sql.exec<{ at: EpochMillis }>(query, hub, counter).toArray()[0]?.at;
   }
 
   markComplete(dot: Dot, at: EpochMillis): void {
@@ -305,9 +297,8 @@ export class SqlLog implements EventLog {
   }
 
   #events<Of extends ControlEvent>(where: string, ...bindings: readonly (string | number)[]): Of[] {
-    const rows = this.#sql
-      .exec<EventRow>(`SELECT hub, counter, body FROM events WHERE ${where}`, ...bindings)
-      .toArray();
+    const query = `SELECT hub, counter, body FROM events WHERE ${where}`;
+    const rows = this.#sql.exec<EventRow>(query, ...bindings).toArray();
     return rows.map(({ hub, counter, body }) => parse<Of>(this.#parts.textOf([hub, counter], body)));
   }
 

@@ -26,11 +26,6 @@ export function awaitPeers(hub: WaitingHub, holds: () => boolean, limitMillis: n
 
 async function untilRefused({ peers, condition }: WaitingHub, holds: () => boolean): Promise<boolean> {
   if (await condition.until(holds, millis(LAST_EXCHANGE_AFTER_MILLIS))) return true;
-  let isOver = false;
-  void peers.consult(peers.others).then(() => {
-    isOver = true;
-    condition.notify();
-  });
-  await condition.until(() => isOver || holds(), millis(ENDLESS_MILLIS));
+  await condition.untilDone(peers.consult(peers.others), millis(ENDLESS_MILLIS), holds);
   return holds();
 }

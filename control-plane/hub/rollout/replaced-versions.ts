@@ -61,9 +61,7 @@ export function endReplacedVersions(
 
 /** The current activations of run-time versions: at most one for all regions, and one canary per region. */
 function activeDecisions(membership: MembershipState): readonly ActivationEvent[] {
-  const canaries = [...activationsOf(membership).values()].filter(
-    ({ trialSeconds: canarySeconds }) => canarySeconds !== undefined,
-  );
+  const canaries = [...activationsOf(membership).values()].filter(({ trialSeconds }) => trialSeconds !== undefined);
   const forAll = activationForAll(membership);
   return forAll === undefined || forAll.version === COMPILED ? canaries : [forAll, ...canaries];
 }
@@ -72,11 +70,8 @@ function activeDecisions(membership: MembershipState): readonly ActivationEvent[
  * Ends the given activation by logging a switch back to the compiled configuration. The switch is dated 1 ms after the
  * activation, so that later activations win, even those not received yet.
  */
-function end(
-  ledger: Ledger,
-  { at, region, compiled, by, trialSeconds: canarySeconds }: ActivationEvent,
-): ActivationEvent {
-  const how = { by, reason: REPLACED_REASON, ...(canarySeconds !== undefined && { endsTrial: true as const }) };
+function end(ledger: Ledger, { at, region, compiled, by, trialSeconds }: ActivationEvent): ActivationEvent {
+  const how = { by, reason: REPLACED_REASON, ...(trialSeconds !== undefined && { endsTrial: true as const }) };
   const endedAt = epochMillis(at + 1);
   return ledger.append<ActivationEvent>({ kind: "activation", region, version: COMPILED, compiled, ...how }, endedAt);
 }
