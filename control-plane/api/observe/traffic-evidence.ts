@@ -6,7 +6,6 @@ import type { TopCounts } from "../../../config/runtime/metrics/push-schemas.ts"
 import { hitsOf, mostFrequent, parseCookieEntry, type Tops } from "../../../config/runtime/metrics/tops.ts";
 import type { EpochMillis } from "../../../config/runtime/units.ts";
 import { isListable } from "../../../config/schema/rules.ts";
-import type { Route } from "../../../config/schema/schema.ts";
 import type { Evidence } from "../../../edge/advice/evidence.ts";
 import { savesAt } from "../../../edge/advice/saves.ts";
 import { changingCookies, costlyCookies } from "./costly-cookies.ts";
@@ -21,11 +20,7 @@ const hasHits = (counts: TopCounts): boolean => hitsOf(counts) >= 1;
 
 export function trafficEvidence(
   tops: Tops,
-  {
-    routes,
-    isPurged,
-    now,
-  }: { readonly routes: readonly Route[]; readonly isPurged: boolean; readonly now: EpochMillis },
+  { routes, isPurged, now }: Pick<Evidence, "routes" | "isPurged"> & { readonly now: EpochMillis },
 ): Evidence {
   const misses = mostFrequent(tops.misses ?? {})
     .slice(0, TRIED_MISSES)
