@@ -1,5 +1,5 @@
 // The emulated data centres of one region's process. Each is an environment in which the ordinary edge runs: it has its
-// own copies, leases and store (`perEdge`), and its bindings are as far away as their nodes and origins would be. All
+// own copies, leases and store (`edgeOf`), and its bindings are as far away as their nodes and origins would be. All
 // share what an isolate knows of versions, rings, and lost or drained regions. A request without a data centre, as on a
 // region's own port, is served by an edge at the region's place.
 

@@ -40,12 +40,10 @@ export function checkPurges({ request, response }: RequestRecord, { region, env,
   const { requestId, arrivedAt, received, admitted } = request;
   const { respondedAt, status, given } = response;
   if (given?.meta?.seen === undefined || admitted.kind === "refused") return;
-  let check = regions.get(region);
-  if (check === undefined) {
+  const check = regions.getOrInsertComputed(region, () => {
     // Isolates that start together, as after a deploy, query the hub at different times.
-    check = { requestedAt: respondedAt - Math.random() * EDGE_LIMITS.selfCheckMillis };
-    regions.set(region, check);
-  }
+    return { requestedAt: respondedAt - Math.random() * EDGE_LIMITS.selfCheckMillis };
+  });
   if (check.purges?.isFor(arrivedAt)) {
     const { seen, answered } = given.meta;
     const { url } = cacheKey({ url: admitted.url, headers: received.headers }, admitted.route);
@@ -53,7 +51,7 @@ export function checkPurges({ request, response }: RequestRecord, { region, env,
     // A 304 stands for the response that it confirms.
     const whole = { status: status === 304 ? 200 : status, headers };
     const [tags, isFile] = [purgeTagsOf(url, whole), isImmutable(whole) || undefined];
-    const checked = { url, tags, isImmutable: isFile, seen, outcome: answered.outcome, arrivedAt };
+    const checked = { url, tags, isImmutable: isFile, seen, outcome: answered.outcome };
     const verdict = check.purges.evaluate(checked);
     edgeCounters(region).count("meridian_self_checks_total", { verdict });
     if (verdict === "outdated") {

@@ -25,7 +25,7 @@ const MAX_ABORTS = 2;
 
 /** The response of one of the regions, or why there is none. */
 export type InOrder<RegionResponse> =
-  | (Omit<Extract<CallResult<RegionResponse>, { kind: "response" }>, "unsent"> & { readonly region: RegionId })
+  | (Extract<CallResult<RegionResponse>, { kind: "response" }> & { readonly region: RegionId })
   | { readonly kind: "late" }
   | { readonly kind: "overloaded"; readonly region: RegionId }
   /**

@@ -15,7 +15,7 @@ import { hasExplicitLifetime } from "../http/freshness.ts";
 import type { HeadersList } from "../http/headers-list.ts";
 import { isSafe } from "../http/invalidate.ts";
 import { decideStore } from "../http/store.ts";
-import { policyOf } from "../http/stored-response.ts";
+import { policyOf, type StoredResponse } from "../http/stored-response.ts";
 import type { Admitted } from "../request/admit.ts";
 import { type Cookie, cookieSetBy, cookiesOf, isNoLogin, roleOf } from "../request/cookies.ts";
 import type { RequestContext } from "../tier/wire.ts";
@@ -50,10 +50,7 @@ interface Remembered {
 type Site = Pick<Admitted, "host" | "route" | "config" | "client">;
 type Login = NonNullable<RequestContext["logins"]>[number];
 
-interface ResponseHead {
-  readonly status: number;
-  readonly headers: HeadersList;
-}
+type ResponseHead = Pick<StoredResponse, "status" | "headers">;
 
 export class KnownLogins {
   readonly #names = new Map<string, Remembered & { readonly status: CookieStatus }>();

@@ -118,13 +118,7 @@ export function inForm<Sent extends Pick<UpstreamRequest, "headers">>(request: S
  * response, else a response that must be decoded.
  */
 export function siblingOf(
-  {
-    store,
-    purgeState,
-    now,
-  }: Pick<SiblingPorts, "store" | "now"> & {
-    readonly purgeState: Pick<PurgeState, "purges">;
-  },
+  { store, purgeState, now }: Pick<SiblingPorts, "store" | "purgeState" | "now">,
   wanted: Pick<EncodingRequest, "policy" | "key" | "encoding" | "visitor"> & {
     readonly request: Pick<UpstreamRequest, "method" | "headers">;
   },

@@ -156,9 +156,8 @@ export class IsolatePurgeState {
 
   /** The list of recent purges for edges, with URLs normalized for `routes`. */
   recentUnder({ routes }: Config): RecentPurges {
-    const writer = this.#writers.get(routes) ?? new RecentPurgesWriter(canonicalUrls(routes), this.#recentScopes);
-    this.#writers.set(routes, writer);
-    return writer.of(this.purges);
+    const newWriter = () => new RecentPurgesWriter(canonicalUrls(routes), this.#recentScopes);
+    return this.#writers.getOrInsertComputed(routes, newWriter).of(this.purges);
   }
 
   /** Records that an edge or shard has been sent a response that it may serve until `until`. */

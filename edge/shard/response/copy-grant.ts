@@ -3,6 +3,7 @@
 // gets the new stamp without the body. **Decided: fills are not copied**, because many objects are requested only once.
 
 import { shortHash } from "../../../config/runtime/hash.ts";
+import { memoizedFor } from "../../../config/runtime/memoized.ts";
 import { join } from "../../../control-plane/purge/vector.ts";
 import { NO_BODY } from "../../body/source.ts";
 import type { CopyList } from "../../changes/copy-list.ts";
@@ -65,17 +66,10 @@ export const confirmation = ({ meta }: TierResponse): TierResponse => ({
   meta: { ...meta, confirmed: true },
 });
 
-const ids = new WeakMap<Entry, string>();
-
 /** Identifies one fetch or revalidation of a variant. The id stays the same when the entry is read back from disk. */
-function idOf(entry: Entry): string {
-  const known = ids.get(entry);
-  if (known !== undefined) return known;
-  const { response, seen, storedAt, body, segments } = entry;
+const idOf = memoizedFor(({ response, seen, storedAt, body, segments }: Entry): string => {
   const { status, headers, freshness } = response;
-  const id = shortHash(
+  return shortHash(
     JSON.stringify([status, [...headers], freshness, seen, storedAt, segments?.total ?? body?.byteLength]),
   );
-  ids.set(entry, id);
-  return id;
-}
+});
