@@ -17,16 +17,14 @@ import { selectionFor } from "./wrangler-variables.node.ts";
  * `doctor` then still runs, and `deploy` refuses through `whyNotSelected`.
  */
 export function selectedSettings(option: string | undefined): PlatformSettings {
-  const { environment, named, variables } = selectionFor(option);
-  const file = shown(wranglerFile());
-  const isDefined = (): boolean => readSettings(undefined).definedEnvironments?.includes(environment ?? "") === true;
-  const settings = readSettings(
-    environment !== undefined && (option !== undefined || isDefined()) ? environment : undefined,
-  );
+  const { named: byVariable, variables } = selectionFor(option);
+  const isDefined = (name: string): boolean => readSettings(undefined).definedEnvironments?.includes(name) === true;
+  const environment = option ?? (byVariable !== undefined && isDefined(byVariable) ? byVariable : "");
+  const settings = readSettings(environment || undefined);
   // Cloudflare's own CI names the Worker by this variable.
   const { WRANGLER_CI_OVERRIDE_NAME: name } = variables;
   const renamed = name !== undefined && { name, nameVariable: "WRANGLER_CI_OVERRIDE_NAME" };
-  return { ...settings, ...renamed, namedEnvironment: named, file };
+  return { ...settings, ...renamed, namedEnvironment: byVariable, file: shown(wranglerFile()) };
 }
 
 /** The refusal of `command` if `CLOUDFLARE_ENV` names an environment that the file lacks. */
@@ -92,25 +90,29 @@ export class InvalidSettings extends Error {
 }
 
 /**
- * Calls `read`, and adds the file and line to its error. wrangler gives a syntax error's line outside its message. A
- * wrong setting's line is found by its name.
+ * Calls `read`, and adds the file and line to its error. wrangler gives a syntax error's line outside its message.
  */
 function withPlaceOfError<Read>(file: string, read: () => Read): Read {
   try {
     return read();
   } catch (error) {
     const { message, location } = error as Error & { readonly location?: { readonly line?: number } };
-    const [, name = "(?!)"] =
-      /^ *- (?:Expected |The field )?"(?:[^"\n]*\.)?(\w+)"(?! environment)/m.exec(message) ?? [];
-    const setting = new RegExp(`^[^#]*\\b${name}"?\\s*[=:]`);
-    const lines = readTextLeniently(file)
-      .split("\n")
-      .flatMap((text, index) => (setting.test(text) ? [index + 1] : []));
-    const line = location?.line ?? (lines.length === 1 ? lines[0] : undefined);
+    const line = location?.line ?? lineOfSetting(file, message);
     throw new InvalidSettings(line === undefined ? shown(file) : `${shown(file)}:${line}`, message);
   }
 }
 
+/** The only line that has the setting of a message such as `- Expected "name" to be of type string`. */
+function lineOfSetting(file: string, message: string): number | undefined {
+  const name = /^ *- (?:Expected |The field )?"(?:[^"\n]*\.)?(\w+)"(?! environment)/m.exec(message)?.[1];
+  if (name === undefined) return undefined;
+  const setting = new RegExp(`^[^#]*\\b${name}"?\\s*[=:]`);
+  const lines = readTextLeniently(file).split("\n");
+  const numbers = lines.flatMap((text, index) => (setting.test(text) ? [index + 1] : []));
+  return numbers.length === 1 ? numbers[0] : undefined;
+}
+
+/** The settings that change how own code is bundled, as a variable `NODE_ENV` does. Undefined if all have their defaults. */
 function buildSettings(
   read: ReturnType<typeof readConfig>,
   folder: string,
