@@ -53,7 +53,9 @@ async function expectFourJobs(project: Project, wranglerFile: string): Promise<v
     await expectHitUntilPurge(project, "/products/7");
     expect(await project.run("npx meridian latency --html .meridian/report.html")).toContain("weur");
     expect(project.read(".meridian/report.html")).toContain('<div class="bar" title="warm: p50');
-    expect(await textOf(CONTROL)).toContain("require-trusted-types-for");
+    const dashboard = await fetch(CONTROL);
+    expect(await dashboard.text()).toContain("<script");
+    expect(dashboard.headers.get("content-security-policy")).toContain("require-trusted-types-for");
     expect(await project.run("npx meridian config diff")).toContain("No differences");
     expect(await project.run("npx meridian doctor --json")).not.toMatch(/npm (?:start|run|ci)/);
   });
