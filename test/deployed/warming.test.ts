@@ -257,9 +257,9 @@ const RULES = [
     async play(script) {
       const site = await siteOf({}, script);
       site.respond = ({ to, path, headers }) => {
-        const isLater =
-          to === "enam" && path === "/request" && JSON.parse(headers["meridian-internal-context"]).v !== 1;
-        return isLater ? new Response(null, { status: 501 }) : undefined;
+        const isWarming =
+          to === "enam" && path === "/request" && JSON.parse(headers["meridian-internal-context"]).isWarming;
+        return isWarming ? new Response(null, { status: 501 }) : undefined;
       };
       const isSpread = await spreads(site);
       return { requests: site.requests.length, isSpread };
