@@ -85,6 +85,21 @@ test("a write's wait for a connection does not use up the origin's timeout", asy
   expect(posts.filter(({ status }) => status !== 200)).toEqual([]);
 });
 
+test("a write that still waits for a connection when its client gives up is never sent", async () => {
+  let sent = 0;
+  const pageAt = (_path, { method }) => {
+    if (method !== "POST") return {};
+    sent += 1;
+    return { takes: 8_000, cacheControl: "private" };
+  };
+  const { site } = await siteOf({ pageAt, route: { residency: ["enam"] } });
+  const posts = await site.until(site.visits(70, 10, () => ({ path: "/checkout", method: "POST" })));
+  expect(posts.at(-1).status).toBe(504);
+  const sentInTime = sent;
+  await site.pass(200_000);
+  expect(sent).toBe(sentInTime);
+});
+
 /** The longest wait of a near and a far checkout under residency, beside ten slow requests. */
 async function checkoutBeside(method, url, mutant) {
   const pageAt = (path) => (path.startsWith("/report") ? { takes: 20_000, cacheControl: "private" } : {});
