@@ -19,7 +19,7 @@ for (const mutant of MUTANTS.filter(({ caughtWithin }) => caughtWithin > 0)) {
 }
 
 for (const small of CASES) {
-  for (const [name, check] of Object.entries(small.catches).filter(([name]) => selected.has(name))) {
+  for (const [name, check] of Object.entries(small.catches)) {
     test(`${check} catches ${name} in some order of ${small.name}`, async () => {
       const { failed } = await runner.orders(small, { name, check });
       expect(failed?.check, "not caught in any order").toBe(check);
