@@ -230,9 +230,9 @@ export class Cluster implements Controls {
   }
 
   async setClock(region: RegionId, ahead: Millis): Promise<boolean> {
-    const options = this.#regions.get(region)?.process.options;
-    if (options === undefined) return false;
-    const isSet = await sendClock(options.ports.control, options.bindings.CLUSTER_KEY ?? "", ahead);
+    const found = this.#regions.get(region);
+    if (found === undefined) return false;
+    const isSet = await sendClock(found.process, ahead);
     if (isSet) this.#note(region, "wrong-clock", ahead === 0 ? "ended" : "begun");
     return isSet;
   }
@@ -250,9 +250,7 @@ export class Cluster implements Controls {
   }
 
   async #sendWaits(region: RegionId, waits: Waits): Promise<void> {
-    if (!this.#regions.has(region)) return;
-    const { ports, bindings } = this.region(region).options;
-    await sendWaits(ports.control, bindings.CLUSTER_KEY ?? "", waits).catch(() => undefined);
+    if (this.#regions.has(region)) await sendWaits(this.region(region), waits).catch(() => undefined);
   }
 
   /** Reports that a process was lost, was restarted or has failed, and updates `run.json`. */
@@ -388,9 +386,7 @@ export class Cluster implements Controls {
 
   /** Lets each region store its last seconds' counts and requests. */
   async #flush(): Promise<void> {
-    const flushed = this.listening().map(({ id, options }) =>
-      sendReload(options.ports.control, options.bindings.CLUSTER_KEY ?? "", FLUSH_PATH, id),
-    );
+    const flushed = this.listening().map((region) => sendReload(region, FLUSH_PATH, region.id));
     await Promise.race([Promise.all(flushed), sleep(FLUSH_MILLIS, undefined, { ref: false })]);
   }
 

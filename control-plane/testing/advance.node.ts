@@ -9,13 +9,12 @@
 // - From the first advance on, the regions accept each other's signatures at any age
 //   (edge/local/advanced-clock.worker.ts).
 
-import { createHmac } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import type { RegionId } from "../../config/runtime/geo/regions.ts";
 import { ADVANCE_PATH, ADVANCED_BINDING } from "../../config/runtime/testing/test-run.ts";
-import { fetchLocal } from "../client/direct-connections.node.ts";
 import type { Cluster } from "../local/cluster.node.ts";
+import { sendCommand } from "../local/query-region.node.ts";
 
 /** How long an advance of the clocks waits for fills in progress to end. */
 const QUIET_MILLIS = 10_000;
@@ -53,18 +52,14 @@ export async function advance(cluster: Cluster, seconds: number): Promise<void> 
  * for, because it may have read the old offset.
  */
 async function setClock(cluster: Cluster, region: RegionId, to: string, quietUntil: number): Promise<void> {
-  const { ports, bindings } = cluster.region(region).options;
-  const mac = createHmac("sha256", bindings.CLUSTER_KEY ?? "")
-    .update(`${ADVANCE_PATH} ${to}`)
-    .digest("base64url");
   for (; ; await sleep(RETRY_MILLIS)) {
     const { state } = cluster.regions().find((status) => status.region === region) ?? {};
     if (state === "down" || state === "failed") return;
     if (state === "restarting") continue;
-    const query = new URLSearchParams({ to, when: performance.now() < quietUntil ? "quiet" : "now", mac });
-    const url = `http://127.0.0.1:${ports.control}${ADVANCE_PATH}?${query}`;
+    const values = { to, when: performance.now() < quietUntil ? "quiet" : "now" };
+    const sent = sendCommand(cluster.region(region), ADVANCE_PATH, values, `${ADVANCE_PATH} ${to}`);
     // Without a response the process has just ended, and its state is about to show that.
-    const response = await fetchLocal(url, { method: "POST" }).catch(() => undefined);
+    const response = await sent.catch(() => undefined);
     await response?.body?.cancel();
     if (response === undefined || response.status === 409) continue;
     if (response.status < 300) return;
