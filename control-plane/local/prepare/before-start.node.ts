@@ -1,18 +1,18 @@
-// Preconditions of a start: no other run in the same folder, no leftovers of an earlier one, and free ports. What
-// cannot be fixed here is an error with advice.
+// Preconditions of a start: no other run in the same folder, and no leftovers of an earlier one. What cannot be fixed
+// here is an error with advice, and so is a port in use or a file that cannot be used.
 
-import type { LaunchEvent } from "../events.ts";
+import { formatPlural } from "../../../config/runtime/text/wording.ts";
 import { CannotLaunch } from "../state/cannot-launch.ts";
 import { describeFileError, type FileError } from "../state/file-errors.ts";
 import type { StateFolder } from "../state/state-folder.node.ts";
 import { endLeftovers, isRunning } from "../supervision/processes.node.ts";
-import { type HeldPorts, PortInUse } from "./free-ports.node.ts";
+import { PortInUse } from "./free-ports.node.ts";
 
 /**
  * Stops processes that a killed run left behind, and returns whether there were any. Throws `CannotLaunch` if a run is
  * active in this folder.
  */
-export async function clearLeftovers(folder: StateFolder, onEvent: (event: LaunchEvent) => void): Promise<Leftovers> {
+export async function clearLeftovers(folder: StateFolder, notice: (text: string) => void): Promise<"none" | "ended"> {
   const before = await folder.takeLeftRun();
   if (before === undefined) return "none";
   if (await isRunning(before, await folder.readToken())) {
@@ -25,23 +25,8 @@ export async function clearLeftovers(folder: StateFolder, onEvent: (event: Launc
   const ended = await endLeftovers(before);
   await folder.removeRun();
   if (ended.length === 0) return "none";
-  const count = ended.length === 1 ? "1 process" : `${ended.length} processes`;
-  onEvent({ kind: "notice", text: `stopped ${count} left over from an earlier run` });
+  notice(`stopped ${formatPlural(ended.length, "process", "processes")} left over from an earlier run`);
   return "ended";
-}
-
-export type Leftovers = "none" | "ended";
-
-/**
- * Reserves every port. Throws `PortInUse` for the first unavailable one. If leftover processes were just stopped, it
- * waits for their ports.
- */
-export async function holdPorts(
-  held: HeldPorts,
-  wanted: readonly (readonly [port: number, purpose: string])[],
-  leftovers: Leftovers,
-): Promise<void> {
-  for (const [port, purpose] of wanted) await held.hold(port, purpose, leftovers === "ended" ? "short" : "none");
 }
 
 /** Converts a port or file error into a `CannotLaunch` with advice. Other errors are returned unchanged. */

@@ -22,14 +22,19 @@ export class PortInUse extends Error {
 export class HeldPorts {
   readonly #held = new Map<number, Server>();
 
-  /** Reserves a port. Throws `PortInUse` if it is unavailable; `wait` waits for a program that was just stopped. */
-  async hold(port: number, purpose: string, wait: "none" | "short" = "none"): Promise<void> {
-    if (wait === "short") await becomesFree(port);
+  /** Reserves a port. Throws `PortInUse` if it is unavailable. */
+  async hold(port: number, purpose: string): Promise<void> {
+    if (!(await this.holdIfFree(port))) throw new PortInUse(port, purpose);
+  }
+
+  /** Reserves a port, and returns whether it was available. */
+  async holdIfFree(port: number): Promise<boolean> {
     const server = await listenOn(port);
-    if (server === undefined) throw new PortInUse(port, purpose);
+    if (server === undefined) return false;
     // An early client is refused, as if nothing listened.
     server.on("connection", (socket) => socket.resetAndDestroy());
     this.#held.set(port, server);
+    return true;
   }
 
   /** Releases ports for their servers to bind. All of them by default. */
@@ -82,12 +87,7 @@ export async function holdFreePort(
     const port = FREE.first + ((from + attempt) % FREE.count);
     if (taken.has(port)) continue;
     taken.add(port);
-    try {
-      await held.hold(port, "traffic between regions");
-      return port;
-    } catch (error) {
-      if (!(error instanceof PortInUse)) throw error;
-    }
+    if (await held.holdIfFree(port)) return port;
   }
   throw new Error("no free port between 28000 and 32000");
 }
