@@ -76,7 +76,8 @@ export class Cluster implements Controls {
   receivers: Server[] = [];
   startedFrom: StartedFrom | undefined;
   origin: ExampleOrigin | undefined;
-  #bindingServer: BindingServer | undefined;
+  /** The process that stores the data of the team's own bindings, such as KV. It starts and stops with the regions. */
+  bindingServer: BindingServer | undefined;
   distantOrigin: RunRecord["distantOrigin"];
   addresses: Addresses = { frontDoor: "", control: "", direct: "", admin: "" };
 
@@ -128,13 +129,8 @@ export class Cluster implements Controls {
     this.#regions.set(process.id, { place, process, supervised, faults: new Set() });
   }
 
-  /** The process that stores the data of the team's own bindings, such as KV. It starts and stops with the regions. */
-  get bindingServer(): BindingServer | undefined {
-    return this.#bindingServer;
-  }
-
   addBindingServer(bindingServer: BindingServer): void {
-    this.#bindingServer = bindingServer;
+    this.bindingServer = bindingServer;
     this.supervise(bindingServer);
   }
 
@@ -154,7 +150,7 @@ export class Cluster implements Controls {
 
   async startRegions(): Promise<void> {
     // The binding server starts first, because Miniflare keeps shared data, such as KV, in the oldest runtime.
-    if (this.#bindingServer !== undefined) await this.#supervised.get(this.#bindingServer)?.start();
+    if (this.bindingServer !== undefined) await this.#supervised.get(this.bindingServer)?.start();
     await Promise.all([...this.#regions.values()].map(({ supervised }) => supervised.start()));
   }
 
@@ -165,10 +161,10 @@ export class Cluster implements Controls {
     await Promise.all(members.map(({ supervised }) => supervised.stop()));
     for (const { process } of members) this.#supervised.delete(process);
     this.#regions.clear();
-    if (this.#bindingServer !== undefined) {
-      await this.#supervised.get(this.#bindingServer)?.stop();
-      this.#supervised.delete(this.#bindingServer);
-      this.#bindingServer = undefined;
+    if (this.bindingServer !== undefined) {
+      await this.#supervised.get(this.bindingServer)?.stop();
+      this.#supervised.delete(this.bindingServer);
+      this.bindingServer = undefined;
     }
     await this.#disconnect();
   }
@@ -322,9 +318,8 @@ export class Cluster implements Controls {
   async #record(): Promise<void> {
     const { origin, bindingServer, addresses, distantOrigin, startedFrom } = this;
     const regions = this.regions().map(({ region, edge, pid }): [RegionId, RegionRecord] => {
-      const control = `http://127.0.0.1:${this.region(region).options.ports.control}`;
-      const { sign } = this.region(region);
-      return [region, { edge, control, sign, ...(pid === undefined ? {} : { pid }) }];
+      const { options, sign } = this.region(region);
+      return [region, { edge, control: `http://127.0.0.1:${options.ports.control}`, sign, pid }];
     });
     await this.#parts.folder.writeRun({
       v: 1,
@@ -332,17 +327,12 @@ export class Cluster implements Controls {
       startedAt: this.#startedAt,
       frontDoor: addresses.frontDoor,
       control: addresses.control,
-      ...(addresses.direct === "" ? {} : { direct: addresses.direct }),
-      ...(addresses.admin === "" ? {} : { admin: addresses.admin }),
-      ...(distantOrigin && { distantOrigin }),
-      ...(startedFrom && { startedFrom }),
+      direct: addresses.direct || undefined,
+      admin: addresses.admin || undefined,
+      distantOrigin,
+      startedFrom,
       ...(origin?.pid === undefined ? {} : { exampleOrigin: { url: origin.url, pid: origin.pid } }),
-      ...(bindingServer && {
-        bindingServer: {
-          sign: bindingServer.sign,
-          ...(bindingServer.pid === undefined ? {} : { pid: bindingServer.pid }),
-        },
-      }),
+      bindingServer: bindingServer && { sign: bindingServer.sign, pid: bindingServer.pid },
       regions: Object.fromEntries(regions),
     });
   }
@@ -393,7 +383,7 @@ export class Cluster implements Controls {
   async #end(): Promise<void> {
     await this.#flush();
     const processes = [...this.#regions.values()].map(({ process }) => process);
-    const pids = [...processes, this.#bindingServer].flatMap((runtime) => runtime?.pid ?? []);
+    const pids = [...processes, this.bindingServer].flatMap((runtime) => runtime?.pid ?? []);
     const all = Promise.all([
       ...this.servers.map(closeDoor),
       ...[...this.#supervised.values()].map((supervised) => supervised.stop()),

@@ -53,10 +53,7 @@ async function receiveRequestLog(file: string): Promise<{ readonly server: Serve
 }
 
 async function write(file: string, text: Buffer): Promise<void> {
-  const size = await stat(file).then(
-    (found) => found.size,
-    () => 0,
-  );
+  const { size } = await stat(file).catch(() => ({ size: 0 }));
   if (size > 0 && size + text.length > REQUEST_LOG_BYTES) {
     await rename(file, file.replace(/(\.ndjson)?$/, ".1$1"));
   }

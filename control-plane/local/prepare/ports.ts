@@ -28,8 +28,5 @@ export const portPlan = (frontDoor: number): PortPlan => ({
   control: frontDoor - 1,
   exampleOrigin: frontDoor + 12,
   exampleCopy: frontDoor + 13,
-  edges: Object.fromEntries(REGION_IDS.map((region, index) => [region, frontDoor + 14 + index])) as Record<
-    RegionId,
-    number
-  >,
+  edges: Object.fromEntries(REGION_IDS.map((region, index) => [region, frontDoor + 14 + index])) as PortPlan["edges"],
 });

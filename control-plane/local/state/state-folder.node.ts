@@ -2,7 +2,7 @@
 // their owner only and created at the first start; `run.json` exists for as long as the run. **Decided: damaged files**
 // are moved aside under a new name and recreated, with a notice.
 
-import { createHash, randomBytes } from "node:crypto";
+import { hash, randomBytes } from "node:crypto";
 import { constants, copyFile, mkdir, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
@@ -59,10 +59,7 @@ export class StateFolder {
 
   /** The admin token's record, the only one in a local run's API_TOKENS. */
   async adminRecord(): Promise<TokenRecord> {
-    const sha256 = createHash("sha256")
-      .update(await this.token())
-      .digest("hex");
-    return { name: "admin", sha256, scopes: ["admin"] };
+    return { name: "admin", sha256: hash("sha256", await this.token()), scopes: ["admin"] };
   }
 
   regionState = (region: RegionId): string => join(this.path, "state", region);
@@ -119,11 +116,7 @@ export class StateFolder {
 
   /** Renames a companion of a file that was moved aside, such as SQLite's `-wal`. Does nothing if it is missing. */
   async moveAsideWith(path: string, aside: string): Promise<void> {
-    try {
-      await rename(path, aside);
-    } catch (error) {
-      if (codeOf(error) !== "ENOENT") throw error;
-    }
+    await rename(path, aside).catch(ignoreAbsence);
   }
 
   async #secret(name: keyof typeof COSTS): Promise<string> {

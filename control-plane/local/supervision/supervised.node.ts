@@ -48,10 +48,6 @@ export class Supervised {
   }
 
   lost(why: string): void {
-    this.#failed(why);
-  }
-
-  #failed(why: string): void {
     const before = this.#state;
     this.#enter("lost");
     const after = this.#state;
@@ -70,7 +66,7 @@ export class Supervised {
     } catch (error) {
       // Clean up after a failed start before the next one.
       await this.#child.stop();
-      this.#failed((error as Error).message);
+      this.lost((error as Error).message);
       return;
     }
     // If `stop` was called meanwhile, it waits for this start and then ends the process.
