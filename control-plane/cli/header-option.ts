@@ -18,9 +18,6 @@ const LINE = /^([\w!#$%&'*+.^`|~-]+):(.*)$/s;
 /** Headers that follow from the URL, the connection or the absent body. */
 const OF_CONNECTION = /^(?:host|connection|keep-alive|content-length|transfer-encoding|te|trailer|upgrade|expect)$/;
 
-/** Collects a repeated `--header` for commander. */
-export const collectHeader = (line: string, before: readonly string[] = []): readonly string[] => [...before, line];
-
 /** Reads the collected options. `detail` is the text of a usage error. */
 export function readHeaderOptions(lines: readonly string[] = []): HeaderOptions {
   const invalid = (detail: string): HeaderOptions => ({ kind: "invalid", detail: `--header ${detail}` });

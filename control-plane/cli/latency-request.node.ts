@@ -77,10 +77,7 @@ export async function readLatencyRequest(command: Command, terminal: Terminal): 
   const direct = directText === undefined ? undefined : readUrl(directText, "--direct", usage);
   const pathText = options.path ?? `${url.pathname}${url.search}`;
   const path = requestPath(pathText) ?? usage(`--path begins with / and has no # or control character: "${pathText}"`);
-  for (const [option, address] of [
-    ["--url", url],
-    ["--direct", direct],
-  ] as const) {
+  for (const [option, address] of Object.entries({ "--url": url, "--direct": direct })) {
     const own = address === undefined ? "/" : requestPath(`${address.pathname}${address.search}`);
     if (own !== "/" && own !== path)
       usage(`${option} has the path ${own}, but ${path} would be measured: give one path, in --path`);

@@ -13,6 +13,9 @@ export const wholeNumber =
     return value;
   };
 
+/** Collects the values of a repeatable option. */
+export const repeated = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];
+
 const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /** Formats a duration in the largest unit that divides it evenly, such as `90s` or `2m`. */

@@ -190,10 +190,7 @@ const TITLES: Readonly<Record<Received, string>> = {
 function secondText(elapsed: Millis, fault: string, samples: readonly ChaosSample[]): string {
   const counts = countReceived(samples);
   const parts = RECEIVED.filter((kind) => counts[kind] > 0).map((kind) => `${counts[kind]} ${TITLES[kind]}`);
-  const slowest = samples.reduce<ChaosSample | undefined>(
-    (max, sample) => (max === undefined || sample.took > max.took ? sample : max),
-    undefined,
-  );
+  const [slowest] = samples.toSorted((a, b) => b.took - a.took);
   if (slowest !== undefined) parts.push(`slowest ${formatDuration(slowest.took)} (${slowest.place})`);
   const time = `${Math.round(elapsed / 1000)} s`.padStart(6);
   return `${time}  ${fault}  ${parts.length === 0 ? "no responses" : parts.join(", ")}`;

@@ -45,7 +45,8 @@ import { CONFIG_NAME } from "../../package/locations.node.ts";
 import { fetchResponse } from "../../site/fetch-response.node.ts";
 import { addCommonOptions, type CommonOptions, connect } from "../common-options.node.ts";
 import { EXIT } from "../exit-codes.ts";
-import { collectHeader, type GivenHeaders, readHeaderOptions } from "../header-option.ts";
+import { type GivenHeaders, readHeaderOptions } from "../header-option.ts";
+import { repeated } from "../option-values.node.ts";
 import { processTerminal, type Terminal } from "../terminal.node.ts";
 import { doctorText } from "../text/doctor-text.node.ts";
 
@@ -76,7 +77,7 @@ export function register(program: Command, terminal: Terminal = processTerminal(
       )
       .option("--from <country>", "the visitors' country; for a deployment, give this machine's country")
       .option("--cookie <name=value>", "also compare pages with this login cookie (default: MERIDIAN_COOKIE)")
-      .option("--header <line>", "a request header that the visitors send, repeatable", collectHeader)
+      .option("--header <line>", "a request header that the visitors send, repeatable", repeated)
       .option("--verbose", "also show the details of passed checks"),
   )
     .addHelpText(
@@ -130,19 +131,20 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
   begin("the configuration");
   const run = liveRun(terminal.folder);
   const configuration = await configurationInfo(options.config, new URL(client.api).hostname);
-  const config = configuration.kind === "loaded" ? configuration.config : undefined;
+  const loaded = configuration.kind === "loaded" ? configuration : undefined;
+  const config = loaded?.config;
   begin("the origins");
-  const origins =
-    configuration.kind === "loaded" ? await originInfo(openOrigins(configuration.config, configuration.settings)) : [];
+  const origins = loaded ? await originInfo(openOrigins(loaded.config, loaded.settings)) : [];
   begin(`the CDN at ${client.api}`);
   const result = await client.call(ROUTES.diagnosis, {}, { timeoutMillis: OPERATION_LIMITS.diagnosisMillis });
-  const trial = result.kind === "response" ? result.value.trial : undefined;
-  const counted = result.kind === "response" ? await client.call(ROUTES.top, {}) : undefined;
+  const diagnosis = result.kind === "response" ? result.value : undefined;
+  const trial = diagnosis?.trial;
+  const counted = diagnosis && (await client.call(ROUTES.top, {}));
   const tops = counted?.kind === "response" ? counted.value : undefined;
-  const regions = result.kind === "response" ? await client.call(ROUTES.regions, {}) : undefined;
+  const regions = diagnosis && (await client.call(ROUTES.regions, {}));
   const expiring = regions?.kind === "response" ? checkExpiry(regions.value) : [];
   const purges = [...(tops === undefined ? [] : checkRefusedPurges(tops)), ...expiring];
-  const stats = result.kind === "response" ? await client.call(ROUTES.stats, {}) : undefined;
+  const stats = diagnosis && (await client.call(ROUTES.stats, {}));
   const images = stats?.kind === "response" ? checkImages({ originalImages: stats.value.originalImages }) : [];
   begin("the site with and without Meridian");
   const ownRun = run?.control === client.api ? run : undefined;
@@ -156,25 +158,24 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     cookies,
     headers,
     tops,
-    hasHook: result.kind === "response" && result.value.ownCode?.includes("fetchOrigin"),
+    hasHook: diagnosis?.ownCode?.includes("fetchOrigin"),
     environment: terminal.environment,
   };
-  const visited = result.kind === "response" ? await siteInfo(sources) : NO_CDN;
+  const visited = diagnosis ? await siteInfo(sources) : NO_CDN;
   const advice = adviceOnSite(visited);
   const site = checkSite(visited, advice);
-  const isProbed = result.kind === "response" && isDeployment(client.api, result.value);
+  const isProbed = diagnosis !== undefined && isDeployment(client.api, diagnosis);
   const hasZone = isProbed && trial === undefined;
   const plain = hasZone && visited.kind === "observed" ? await checkPlainHttp(visited.urls[0].url, fetchResponse) : [];
   if (isProbed) begin("the platform");
   const platform = isProbed ? checkProbes(await platformInfo(client, visited, trial)) : [];
-  const shields = isProbed ? await shieldResults(client, result.value, begin) : [];
-  const protection =
-    result.kind === "response" ? await checkProtection(client, ownRun ? "local-run" : "deployment") : [];
+  const shields = isProbed ? await shieldResults(client, diagnosis, begin) : [];
+  const protection = diagnosis ? await checkProtection(client, ownRun ? "local-run" : "deployment") : [];
   await client.close();
 
   const isNamed = options.api !== undefined || terminal.environment.MERIDIAN_API !== undefined || run !== undefined;
   const runsOn = isLoopback(new URL(client.api).hostname) ? "machine" : "platform";
-  const isOther = result.kind === "response" || runsOn === "platform";
+  const isOther = diagnosis !== undefined || runsOn === "platform";
   const machineResults = async (): Promise<CheckResult[]> => {
     begin("this machine");
     const machine = await machineInfo(config ? regionsOf(config) : [], ownRun ?? (isOther ? "other" : (run ?? "none")));
@@ -185,11 +186,8 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
     ...(config ? checkDetours(config) : []),
     ...(trial ? [checkTrial(trial)] : await machineResults()),
     ...checkConfiguration(configuration, trial ? "trial" : isProbed ? "platform" : runsOn),
-    ...checkOwnCode(
-      result.kind === "response" ? result.value.ownCode : undefined,
-      configuration.kind === "loaded" ? configuration.settings : {},
-    ),
-    ...checkOrigins(origins, configuration.kind === "loaded" && !trial ? allRoutes(configuration.settings) : []),
+    ...checkOwnCode(diagnosis?.ownCode, loaded?.settings ?? {}),
+    ...checkOrigins(origins, loaded && !trial ? allRoutes(loaded.settings) : []),
     ...(result.kind === "response"
       ? [
           ...checkCdn({ diagnosis: result.value, runsOn }),
@@ -204,11 +202,8 @@ async function doctor(command: Command, terminal: Terminal): Promise<void> {
         ]
       : [...site, checkReach(result.failure, isNamed)]),
   ];
-  const diagnosis = result.kind === "response" ? { diagnosis: result.value } : {};
   const format = { ...options, isShown: trial && isOpenQuestion };
-  terminal.out(
-    options.json ? JSON.stringify({ results, advice, ...diagnosis }) : doctorText(results, format, terminal),
-  );
+  terminal.out(options.json ? JSON.stringify({ results, advice, diagnosis }) : doctorText(results, format, terminal));
   const missing = (options.url ?? cookies) === undefined ? undefined : whatWasNotCompared(visited);
   const reason = visited.kind === "not-compared" ? `: ${visited.reason}` : "";
   if (missing !== undefined)

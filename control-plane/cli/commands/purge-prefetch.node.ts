@@ -2,7 +2,6 @@
 // The purge is already accepted, so a failure here never hides its receipt.
 // Problems go to standard error, also with `--json`.
 
-import { LIMITS } from "../../../config/limits.ts";
 import type { PrefetchResult } from "../../api/prefetch/lines.ts";
 import { listedUrls, partsOf } from "../../api/prefetch/prefetch-run.ts";
 import { buildErrors, buildWarnings, INCOMPLETE_BUILD, isBuildCached } from "../../client/build-files.ts";
@@ -11,7 +10,7 @@ import { sendPrefetch } from "../../operations/send-prefetch.node.ts";
 import { type PurgeCall, sendDryRun } from "../../operations/send-purge.node.ts";
 import { type CommonOptions, fail } from "../common-options.node.ts";
 import type { Terminal } from "../terminal.node.ts";
-import { resultLines } from "../text/prefetch-text.ts";
+import { firstErrors, resultLines } from "../text/prefetch-text.ts";
 
 interface Build {
   readonly urls: readonly string[];
@@ -40,10 +39,7 @@ export async function prefetchBuild(
     return { result, isComplete: true };
   }
   terminal.err(INCOMPLETE_BUILD);
-  const errors = buildErrors(result);
-  for (const error of errors.slice(0, LIMITS.problemErrors)) terminal.err(error);
-  const more = errors.length - LIMITS.problemErrors;
-  if (more > 0) terminal.err(`... and ${more} more; --json lists all.`);
+  for (const line of firstErrors(buildErrors(result))) terminal.err(line);
   return { result, isComplete: false };
 }
 

@@ -153,9 +153,9 @@ function launchOptions(
     reloads: options.watch ?? process.stdout.isTTY === true,
     onEvent: display.event,
     onActivity: display.activity,
-    ...(options.origin === undefined ? {} : { originUrls: options.origin }),
-    ...(options.state === undefined ? {} : { stateFolder: options.state }),
-    ...(options.geoDatabase === undefined ? {} : { geoDatabase: options.geoDatabase }),
+    originUrls: options.origin,
+    stateFolder: options.state,
+    geoDatabase: options.geoDatabase,
   };
 }
 
