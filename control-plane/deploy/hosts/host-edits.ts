@@ -2,6 +2,7 @@
 // ends and a byte order mark stay as they are. It parses neither language, so write-hosts.node.ts reads each result
 // with the real reader before it replaces a file.
 
+import type { WrittenRoute } from "../../../config/deployment/platform-settings.ts";
 import { CONTROL_HOST_VARIABLE, type PublicRoute } from "../../../config/deployment/public-routes.ts";
 
 /** The settings to write into one environment of wrangler's file. */
@@ -14,11 +15,7 @@ export interface HostSettings {
 }
 
 /** A route as wrangler's file has it. */
-export const writtenRoute = ({
-  pattern,
-  kind,
-  zone,
-}: PublicRoute): { pattern: string; custom_domain?: true; zone_name?: string | undefined } =>
+export const writtenRoute = ({ pattern, kind, zone }: PublicRoute): Exclude<WrittenRoute, string> =>
   kind === "domain" ? { pattern, custom_domain: true } : { pattern, zone_name: zone };
 
 const members = (object: object, separator: string, key: (name: string) => string = String): string =>

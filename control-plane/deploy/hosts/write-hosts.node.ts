@@ -6,12 +6,7 @@ import { randomUUID } from "node:crypto";
 import { accessSync, constants, rmSync, writeFileSync } from "node:fs";
 import { dirname, extname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import {
-  ingressOf,
-  type PlatformSettings,
-  publicRoutes,
-  sectionOf,
-} from "../../../config/deployment/platform-settings.ts";
+import { ingressOf, publicRoutes, sectionOf } from "../../../config/deployment/platform-settings.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { encodingOf } from "../../input/decode-text.web.ts";
 import { readBytes } from "../../input/read-text.node.ts";
@@ -28,7 +23,7 @@ import {
   tomlWithHosts,
   writtenRoute,
 } from "./host-edits.ts";
-import type { HostProposal } from "./host-proposal.ts";
+import type { HostProposal, Project } from "./host-proposal.ts";
 
 /** The written files and the resulting configuration, or instructions for editing the files by hand. */
 export type WrittenHosts =
@@ -59,7 +54,7 @@ async function checkedEdit(
 /** Writes the hosts for the environment of `settings`. */
 export async function writeHosts(
   { routes, controlHost, accountId }: Pick<HostProposal, "routes" | "controlHost"> & Pick<HostSettings, "accountId">,
-  { config, settings }: { readonly config: Config; readonly settings: PlatformSettings },
+  { config, settings }: Project,
   files: Readonly<Record<"wrangler" | "configuration", string>> = {
     wrangler: wranglerFile(),
     configuration: PROJECT.configuration,

@@ -44,7 +44,7 @@ export function planRoutes(
   // If only a held-back wildcard route covers the control host, that host gets a temporary route of its own.
   const lacksControl = controlHost !== undefined && reaches(held, controlHost) && !reaches(remaining, controlHost);
   if (lacksControl) more.push(`${controlHost}/*`);
-  const written = writtenRoutes(settings);
+  const written = settings.routes ?? (settings.route === undefined ? [] : [settings.route]);
   const first = written.filter((_, index) => !held.includes(listed[index] as PublicRoute));
   return { held, first: [...first, ...more], all: [...written, ...more] };
 }
@@ -70,9 +70,3 @@ const reaches = (routes: readonly PublicRoute[], host: string): boolean =>
 
 const asWritten = ({ pattern, kind }: PublicRoute): WrittenRoute =>
   kind === "domain" ? { pattern, custom_domain: true } : pattern;
-
-/** The routes of wrangler.toml, from `routes` or `route`. */
-function writtenRoutes({ routes, route }: PlatformSettings): readonly WrittenRoute[] {
-  if (routes !== undefined) return routes;
-  return route === undefined ? [] : [route];
-}
