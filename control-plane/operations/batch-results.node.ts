@@ -25,20 +25,18 @@ export function dryRunOf(all: readonly ApiDryRun[]): ApiDryRun {
   const [first] = all as readonly [ApiDryRun];
   const sum = (counts: readonly (number | undefined)[]): number =>
     counts.reduce<number>((to, one) => to + (one ?? 0), 0);
+  const totalsOf = (parts: readonly { entries?: number; bytes?: number }[]) => ({
+    entries: sum(parts.map(({ entries }) => entries)),
+    bytes: sum(parts.map(({ bytes }) => bytes)),
+  });
   const missing = [...new Set(all.flatMap((one) => one.missing))];
   const regions = first.regions.map(({ region }) => {
     const own = all.flatMap((one) => one.regions.filter((other) => other.region === region));
-    const counted = {
-      region,
-      entries: sum(own.map(({ entries }) => entries)),
-      bytes: sum(own.map(({ bytes }) => bytes)),
-    };
-    return own.find(({ entries }) => entries === undefined) ?? counted;
+    return own.find(({ entries }) => entries === undefined) ?? { region, ...totalsOf(own) };
   });
-  const totals = { entries: sum(all.map(({ entries }) => entries)), bytes: sum(all.map(({ bytes }) => bytes)) };
   const scopes = { ...scopesOf(all), everything: first.scopes.everything };
   const spared = first.keepImmutable && sum(all.map((one) => one.spared));
-  return { ...first, ...totals, spared, scopes, regions, missing, warnings: warningsOf(all) };
+  return { ...first, ...totalsOf(all), spared, scopes, regions, missing, warnings: warningsOf(all) };
 }
 
 /** The batches' warnings without duplicates; undefined if there are none. */

@@ -42,7 +42,8 @@ export interface RunOptions extends CdnOptions {
   readonly origin?: string | Readonly<Record<string, string>> | undefined;
 }
 
-export interface Started extends RunAddresses {
+export interface Started extends Control {
+  readonly url: string;
   /** The type of each emulated binding of the team's own code, by the binding's name. */
   readonly bindings: Readonly<Record<string, string>>;
 }
@@ -56,10 +57,6 @@ export interface OriginRequest {
   readonly path: string;
   /** The request's headers by lower-case name. Repeated headers are joined. */
   readonly headers: Readonly<Record<string, string>>;
-}
-
-export interface RunAddresses extends Control {
-  readonly url: string;
 }
 
 export type Question =
