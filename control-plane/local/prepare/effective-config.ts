@@ -17,10 +17,9 @@ export function startedFrom({ origins }: Config, settings: RunSettings, file: st
 
 type Changeable = Pick<Config, "origins" | "routes">;
 
+const { exampleOrigin, exampleCopy } = portPlan(DEFAULT_FRONT_DOOR);
 /** The URLs by which a configuration names the example shop's two servers. A run may move them to other ports. */
-const EXAMPLE_ORIGINS = [portPlan(DEFAULT_FRONT_DOOR)].flatMap(({ exampleOrigin, exampleCopy }) =>
-  [exampleOrigin, exampleCopy].map((port) => `http://127.0.0.1:${port}`),
-);
+const EXAMPLE_ORIGINS = [exampleOrigin, exampleCopy].map((port) => `http://127.0.0.1:${port}`);
 
 export const isExampleOrigin = ({ url }: Origin): boolean => EXAMPLE_ORIGINS.includes(new URL(url).origin);
 
