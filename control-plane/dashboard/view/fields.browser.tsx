@@ -1,4 +1,4 @@
-// Parts that several views have: a text field, a choice among a few values, and a modal dialog.
+// Parts that several views have: a text field, a button, a choice among a few values, and a modal dialog.
 
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
@@ -42,6 +42,13 @@ function Field(props: FieldOf & { readonly onInput: ((value: string) => void) | 
     </div>
   );
 }
+
+/** A button that submits no form. `look` is its CSS class. */
+export const button = (text: string, onClick: () => void, look?: "primary" | "quiet" | "small"): JSX.Element => (
+  <button type="button" class={look} onClick={onClick}>
+    {text}
+  </button>
+);
 
 /** Makes a submit handler that passes the form's values to `handle`, instead of letting the browser send them. */
 export const submitted =

@@ -8,7 +8,7 @@ import { wordingOf } from "../questions.ts";
 import { isLimitedIn, type PageState, trafficIn } from "../state.ts";
 import { accessView } from "./access.browser.tsx";
 import { cachingView } from "./caching.browser.tsx";
-import { Modal, submitted } from "./fields.browser.tsx";
+import { button, Modal, submitted } from "./fields.browser.tsx";
 import { header, wordmark } from "./header.browser.tsx";
 import { cachesPanel } from "./network/caches.browser.tsx";
 import { mapPanel } from "./network/map.browser.tsx";
@@ -151,12 +151,8 @@ function questionDialog(
         <>
           <p id="question-text">{text}</p>
           <div class="buttons">
-            <button type="button" onClick={close}>
-              Cancel
-            </button>
-            <button type="button" class="primary" onClick={() => agree(close)}>
-              {yes}
-            </button>
+            {button("Cancel", close)}
+            {button(yes, () => agree(close), "primary")}
           </div>
         </>
       )}

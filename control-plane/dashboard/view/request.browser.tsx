@@ -8,7 +8,7 @@ import type { Responses } from "../responses.ts";
 import type { PageState } from "../state.ts";
 import type { PageTailRequest } from "../tail.ts";
 import { adviceList } from "./advice.browser.tsx";
-import { Modal } from "./fields.browser.tsx";
+import { button, Modal } from "./fields.browser.tsx";
 import { whenLoaded } from "./table.browser.tsx";
 
 /** The dialog, if the page's address names a request. */
@@ -31,12 +31,8 @@ export function requestDialog({ address, opened, tail }: PageState, controls: Pa
             ))}
           </div>
           <div class="buttons">
-            <button type="button" onClick={close}>
-              Close
-            </button>
-            <button type="button" class="primary" onClick={copy}>
-              Copy
-            </button>
+            {button("Close", close)}
+            {button("Copy", copy, "primary")}
           </div>
         </>
       )}

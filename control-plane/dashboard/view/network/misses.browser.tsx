@@ -17,7 +17,6 @@ const MAX_LABELLED_MARKERS = 5;
 /** The menu entry that shows all paths at once. No path has this name. */
 const ALL = "all paths";
 
-/** The data for drawing the paths of misses on the map. */
 export interface Misses extends Pick<MissPaths, "origins" | "omittedPaths"> {
   readonly choices: readonly string[];
   readonly choice: string;
