@@ -10,8 +10,6 @@ import type { RunRecord } from "../local/state/state-files.ts";
 import { IS_CLONE, PROJECT } from "../package/locations.node.ts";
 import type { CloneInfo, MachineInfo, NeededPort } from "./machine-checks.ts";
 
-const runProgram = promisify(execFile);
-
 /**
  * Inspects this machine. `run` is the local run's record, "none" if there is no run, or "other" if the checked CDN has
  * no record in this folder, such as a deployment.
@@ -47,7 +45,7 @@ const npmVersion = (): Promise<string | undefined> =>
 
 /** How the installed packages differ from the lockfile, if they do. */
 const findPackageError = (): Promise<string | undefined> =>
-  runProgram(process.execPath, [".ci/install-if-missing.mjs", "--check"], { cwd: PROJECT.folder }).then(
+  promisify(execFile)(process.execPath, [".ci/install-if-missing.mjs", "--check"], { cwd: PROJECT.folder }).then(
     () => undefined,
     ({ stdout, message }: { readonly stdout?: string; readonly message: string }) => stdout?.trim() || message,
   );

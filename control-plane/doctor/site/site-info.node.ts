@@ -261,11 +261,8 @@ async function planOf(
   const { country, hasHook } = sources;
   const result = await sources.client.call(ROUTES.explain, { query: { url: url.href, from: country } });
   if (result.kind === "failed") return undefined;
-  const {
-    edgeAnswer: edgeResponse,
-    originPath = pathAndQuery(url),
-    origin: { name },
-  } = result.value;
+  const { edgeAnswer: edgeResponse, originPath = pathAndQuery(url) } = result.value;
+  const { name } = result.value.origin;
   const [route, origin] = [routes.find((each) => each.name === result.value.route), origins[name]];
   if (route === undefined || origin === undefined) return undefined;
   const visitorHeaders = visitorHeadersFor(url, route, sources.tops?.advice ?? []);

@@ -185,12 +185,8 @@ function visitsTo(
 }
 
 function requestOf(observed: ObservedUrl, visitor: SiteVisitor, side: VisitSide, { cdn }: VisitPorts): SiteRequest {
-  const {
-    url,
-    destination,
-    plan,
-    direct: [[first]],
-  } = observed;
+  const { url, destination, plan } = observed;
+  const [first] = observed.direct[0];
   const path = side === "direct" ? plan.originPath : pathAndQuery(url);
   const isCors = visitor.isCrossSite && first?.status === 200 && mediaTypeOf(first) !== "text/html";
   const analytics = `_ga=GA1.1.${visitor.index + 1}.1700000000`;
