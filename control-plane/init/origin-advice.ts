@@ -88,7 +88,6 @@ const isConfiguredAs = ({ loginHost, seen }: SiteSurvey, host: string): boolean 
  */
 const aliasOf = (door: string): string => door.replace("127.0.0.1", "localhost");
 
-/** Chooses the origin's `host` setting. */
 function hostFor(survey: SiteSurvey, site: Recognized): string | undefined {
   const { origin, host, door, naming, takesDoor, loginHost } = survey;
   const own = new URL(origin).host;
@@ -104,7 +103,6 @@ function hostFor(survey: SiteSurvey, site: Recognized): string | undefined {
   return isFree && takesDoor && !survey.hasOnlyFiles ? "client" : undefined;
 }
 
-/** Chooses the origin's `originHeader` setting. */
 function originHeaderFor(survey: SiteSurvey, { framework }: Recognized): "host" | "site" | undefined {
   const { host, door, naming, loginHost, seen } = survey;
   if (isConfiguredAs(survey, door)) return host === door ? undefined : "site";
