@@ -10,9 +10,8 @@ export const processClock = (signal?: AbortSignal): LoadClock => ({
   until: async (at) => {
     // A timer may be early by less than a millisecond.
     for (let left = at - performance.now(); left > 0 && signal?.aborted !== true; left = at - performance.now()) {
-      await setTimeout(left, undefined, signal === undefined ? {} : { signal }).catch((error: Error) => {
-        if (error.name !== "AbortError") throw error;
-      });
+      // The timer rejects only when the signal aborts.
+      await setTimeout(left, undefined, { signal }).catch(() => undefined);
     }
   },
 });

@@ -28,7 +28,7 @@ import { filesAtOnce, load, type ViewRequest, viewPage } from "./page-view.node.
 import type { ProbePlace } from "./places.ts";
 import { type Probe, type ProbeKind, planFirstVisitors, planProbes } from "./plan.ts";
 import { Prober } from "./probe.node.ts";
-import type { LatencyReport } from "./report.ts";
+import type { LatencyResult } from "./report.ts";
 import { browserHeaders } from "./request-headers.ts";
 import { Collector, type ViewResult } from "./summary.ts";
 
@@ -49,11 +49,8 @@ export interface PageOptions extends Omit<MeasureOptions, "perSecond"> {
   };
 }
 
-export type PageMeasurement =
-  { readonly kind: "measured"; readonly report: LatencyReport } | { readonly kind: "refused"; readonly detail: string };
-
 /** Finds the page's files and measures its views. Failed views appear in the report. */
-export async function measurePage(options: PageOptions): Promise<PageMeasurement> {
+export async function measurePage(options: PageOptions): Promise<LatencyResult> {
   const { places, directOrigin, local, concurrency, samples, clock = processClock() } = options;
   const finish = startReport(options);
   const found = await findFiles(options);
@@ -135,7 +132,7 @@ async function viewEmptyCache(
 
 type FoundFiles =
   | { readonly kind: "found"; readonly files: readonly PagePart[]; readonly notes: readonly string[] }
-  | Extract<PageMeasurement, { kind: "refused" }>;
+  | Extract<LatencyResult, { kind: "refused" }>;
 
 /** Reads the page from the first place, and tries each of its files. A browser shows a page without a broken file. */
 async function findFiles(options: PageOptions): Promise<FoundFiles> {

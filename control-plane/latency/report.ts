@@ -111,3 +111,7 @@ export interface LatencyReport {
   /** Caveats for the reader, in whole sentences. */
   readonly notes: readonly string[];
 }
+
+/** A report, or why the measurement could not be made, in words for the user. */
+export type LatencyResult =
+  { readonly kind: "measured"; readonly report: LatencyReport } | { readonly kind: "refused"; readonly detail: string };

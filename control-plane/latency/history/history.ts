@@ -99,26 +99,24 @@ export function trendsOf(runs: readonly PastRun[], max: number): LatencyTrend[] 
   return [...groups.values()].flatMap((group) => {
     const last = group.at(-1) as PastRun;
     return last.places.flatMap(({ name, series }) =>
-      PROBE_KINDS.flatMap((kind): LatencyTrend[] => {
+      PROBE_KINDS.flatMap((kind): LatencyTrend | [] => {
         const latest = series[kind];
         if (latest === undefined) return [];
         const p50 = group
           .flatMap(({ places }) => places.find((place) => place.name === name)?.series[kind]?.p50 ?? [])
           .slice(-max);
         const earlier = p50.slice(0, -1).sort((a, b) => a - b);
-        return [
-          {
-            url: last.url,
-            perSecond: last.perSecond,
-            page: last.page,
-            place: name,
-            kind,
-            p50,
-            latestP90: latest.p90,
-            ...(earlier.length === 0 ? {} : { usualP50: quantile(earlier, 0.5) }),
-            latest: classify(latest.p50, earlier),
-          },
-        ];
+        return {
+          url: last.url,
+          perSecond: last.perSecond,
+          page: last.page,
+          place: name,
+          kind,
+          p50,
+          latestP90: latest.p90,
+          ...(earlier.length === 0 ? {} : { usualP50: quantile(earlier, 0.5) }),
+          latest: classify(latest.p50, earlier),
+        };
       }),
     );
   });
