@@ -56,9 +56,9 @@ export const heading = (title: string): PlacelessPanel => ({
   json: { type: "row", title, collapsed: false, panels: [] },
 });
 
-/** One number, whose colour says whether it is good. Eight of them fill a row. */
+/** One number, whose colour says whether it is good. It is blue without `steps`. Eight of them fill a row. */
 export const figure = (
-  settings: PanelSettings & { readonly unit: string; readonly steps: readonly ColourStep[] },
+  settings: PanelSettings & { readonly unit: string; readonly steps?: readonly ColourStep[] },
 ): PlacelessPanel => ({
   width: 3,
   height: 4,
@@ -69,7 +69,7 @@ export const figure = (
         unit: settings.unit,
         noValue: "–",
         color: { mode: "thresholds" },
-        thresholds: thresholds(settings.steps),
+        thresholds: thresholds(settings.steps ?? [[null, "blue"]]),
       },
       overrides: [],
     },
