@@ -175,8 +175,7 @@ export class Backlog {
       else this.#refused.set(keyOf(purge), purge);
     }
     const excess = Math.max(0, this.#refused.size - RELAY_REFUSED_PURGES);
-    for (const [key, purge] of this.#refused) {
-      if (this.#refused.size <= RELAY_REFUSED_PURGES) break;
+    for (const [key, purge] of this.#refused.entries().take(excess)) {
       this.#refused.delete(key);
       this.#account(purge, -1);
     }

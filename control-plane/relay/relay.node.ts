@@ -150,20 +150,11 @@ class Relay {
     const request = `${received.head.method} ${quoted(received.head.target)}`;
     const translation = translate(received.head, this.#sites);
     if (translation.kind === "refused") return this.#refuse(translation.status, `${request}: ${translation.detail}`);
-    if (translation.ignored.length > 0) {
-      this.note({
-        kind: "warning",
-        text: `${request}: no cached response can have the tags ${translation.ignored.join(" ")}`,
-      });
-    }
+    const warn = (text: string): void => this.note({ kind: "warning", text: `${request}: ${text}` });
+    if (translation.ignored.length > 0) warn(`no cached response can have the tags ${translation.ignored.join(" ")}`);
     const { kind, purges } = this.#backlog.add(translation.purges, now());
     if (kind === "full") return this.#refuse(503, `${request}: too many purges are unsent`);
-    if (kind === "widened") {
-      this.note({
-        kind: "warning",
-        text: `${request}: too many purges are unsent, so this becomes ${summaryOf(purges)}`,
-      });
-    }
+    if (kind === "widened") warn(`too many purges are unsent, so this becomes ${summaryOf(purges)}`);
     void this.#sender.drain();
     if (await this.#store(purges)) return { status: 200, text: `Queued: ${summaryOf(purges)}` };
     return { status: 503, text: "The purge cannot be written to the disk. It is sent unless the relay stops first." };
