@@ -27,6 +27,13 @@ const connection = (clause: string, sent: ConnectionError["sent"] = "nothing"): 
   sent,
 });
 
+const unreadable = (clause: string, advice: string): ConnectionError => ({
+  kind: "request",
+  clause,
+  advice,
+  sent: "perhaps",
+});
+
 const ERRORS: ReadonlyMap<string, ConnectionError> = new Map([
   ["ECONNREFUSED", connection("nothing listens there")],
   ["ENOTFOUND", connection("its host cannot be found")],
@@ -55,23 +62,9 @@ const ERRORS: ReadonlyMap<string, ConnectionError> = new Map([
     "ERR_TLS_CERT_ALTNAME_INVALID",
     certificate("its certificate is for another host", "Use a host that the certificate covers."),
   ],
-  [
-    "HPE_INVALID_CONSTANT",
-    { kind: "request", clause: "its response is not HTTP", advice: NOT_PLAIN_ADVICE, sent: "perhaps" },
-  ],
-  [
-    "HPE_INVALID_VERSION",
-    { kind: "request", clause: "its response is not HTTP", advice: NOT_PLAIN_ADVICE, sent: "perhaps" },
-  ],
-  [
-    "UND_ERR_HEADERS_OVERFLOW",
-    {
-      kind: "request",
-      clause: "its headers are too long",
-      advice: "Let it send fewer tags, links or cookies.",
-      sent: "perhaps",
-    },
-  ],
+  ["HPE_INVALID_CONSTANT", unreadable("its response is not HTTP", NOT_PLAIN_ADVICE)],
+  ["HPE_INVALID_VERSION", unreadable("its response is not HTTP", NOT_PLAIN_ADVICE)],
+  ["UND_ERR_HEADERS_OVERFLOW", unreadable("its headers are too long", "Let it send fewer tags, links or cookies.")],
   ["UND_ERR_INVALID_ARG", { kind: "request", clause: "this request cannot be sent", sent: "nothing" }],
 ]);
 
