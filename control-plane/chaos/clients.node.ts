@@ -41,12 +41,11 @@ export class SteadyClients {
 
   constructor(options: ClientOptions) {
     this.#options = options;
-    const timeout = TIMEOUT_MILLIS;
     this.#pool = new Pool(options.origin, {
       ...LONG_HEADERS,
       connections: MAX_CONNECTIONS,
-      headersTimeout: timeout,
-      bodyTimeout: timeout,
+      headersTimeout: TIMEOUT_MILLIS,
+      bodyTimeout: TIMEOUT_MILLIS,
     });
   }
 

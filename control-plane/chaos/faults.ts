@@ -102,7 +102,9 @@ function callsOf(kind: string, [first = "", second = ""]: readonly string[], { l
     calls(chosen, "heal"),
   ];
   const ofRegion = links.filter((link) => link.split(">").includes(first));
+  const firstToSecond = links.filter((link) => link === `${first}>${second}`);
   const toOrigins = links.filter(isToOrigin);
+  const toNamedOrigin = links.filter((link) => link.endsWith(`>origin:${first}`));
   switch (kind) {
     case "kill":
       return [[`/regions/${first}/stop`], [`/regions/${first}/start`]];
@@ -119,15 +121,9 @@ function callsOf(kind: string, [first = "", second = ""]: readonly string[], { l
     case "lossy":
       return fail(ofRegion, `impair?loss=${second}`);
     case "cut":
-      return fail(
-        links.filter((link) => link === `${first}>${second}`),
-        "cut",
-      );
+      return fail(firstToSecond, "cut");
     case "origin-down":
-      return fail(
-        first === "" ? toOrigins : links.filter((link) => link.endsWith(`>origin:${first}`)),
-        "cut?how=reset",
-      );
+      return fail(first === "" ? toOrigins : toNamedOrigin, "cut?how=reset");
     case "origin-silent":
       return fail(toOrigins, "cut");
     default:
