@@ -8,6 +8,7 @@ import { BodyBuffer } from "../../../edge/body/body-buffer.ts";
 import { FlightMemory, flightMemory, MIN_READ_BYTES, ObjectMemory } from "../../../edge/body/flight-memory.ts";
 import { EntryStore } from "../../../edge/store/entries.ts";
 import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
+import { fetchWith } from "../shard/steps.ts";
 
 const { hold } = flightMemory;
 
@@ -30,9 +31,7 @@ async function filled() {
   const store = new EntryStore(bytes(2 * MiB), () => memory.excess);
   memory.divide({ ...SHARES, entries: bytes(2 * MiB), flights: bytes(1 * MiB) }, () => store.evict());
   const world = new ShardWorld();
-  const response = world.send("/a");
-  (await world.only()).respond(200, FRESH, "a".repeat(16 * KiB));
-  await textOf(await response);
+  await textOf(await fetchWith(world, "/a", FRESH, "a".repeat(16 * KiB)));
   const [entry] = world.entries.of("shard:weur:0");
   if (entry === undefined) throw new Error("nothing was stored");
   const put = (number: number) =>

@@ -5,6 +5,7 @@ import { describe, expect, test } from "vitest";
 import { KiB } from "../../../config/runtime/units.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";
+import { fetchWith, pushPurge } from "./steps.ts";
 
 const FRESH = { "cache-control": "max-age=60" };
 const FORWARDS_ALL = { ...CONFIG, routes: [{ name: "pages", origin: "shop", forward: "all" as const }] };
@@ -25,9 +26,7 @@ describe("a shared fill", () => {
 
   test("an origin that limits its requests (429) does not cost the stored response", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, FRESH, "one");
-    await first;
+    await fetchWith(world, "/a", FRESH, "one");
     const reload = world.send("/a", { "cache-control": "no-cache" });
     (await world.only()).respond(429, { "retry-after": "60" }, "slow down");
     expect(await textOf(await reload)).toBe("one");
@@ -51,8 +50,7 @@ describe("a shared fill", () => {
     const world = new ShardWorld();
     const request = world.send("/a");
     const before = await world.only();
-    world.purge({ kind: "tag", tag: "shoes" });
-    world.push();
+    pushPurge(world, { kind: "tag", tag: "shoes" });
     const pipe = before.stream(200, { ...FRESH, "cache-tag": "shoes" });
     pipe.write("old");
     (await world.only()).respond(200, { ...FRESH, "cache-tag": "shoes" }, "new");
@@ -88,9 +86,7 @@ describe("a shared fill", () => {
   test("twenty thousand hits on a stale entry during its refresh take no place from waiting requests", async () => {
     const world = new ShardWorld();
     const policy = { "cache-control": "max-age=1, stale-while-revalidate=10" };
-    const first = world.send("/a");
-    (await world.only()).respond(200, policy, "old");
-    await first;
+    await fetchWith(world, "/a", policy, "old");
     await world.pass(5_000);
     for (let hit = 0; hit < 10_050; hit += 1) await world.send("/a");
     await world.pass(9_000);
@@ -101,9 +97,7 @@ describe("a shared fill", () => {
 
   test("a refresh without waiting requests cancels the body of a response that is not stored", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, { "cache-control": "max-age=1, stale-while-revalidate=60" }, "old");
-    await first;
+    await fetchWith(world, "/a", { "cache-control": "max-age=1, stale-while-revalidate=60" }, "old");
     await world.pass(5_000);
     await world.send("/a");
     const pipe = (await world.only()).stream(200, { "cache-control": "no-store" });
@@ -115,13 +109,10 @@ describe("a shared fill", () => {
     const world = new ShardWorld();
     void world.send("/a");
     const older = await world.only();
-    world.purge({ kind: "url", url: "http://site.test/a" }, "soft");
-    world.push();
+    pushPurge(world, { kind: "url", url: "http://site.test/a" }, "soft");
     void world.send("/a");
     const newer = await world.only();
-    const post = world.send("/a", {}, {}, "POST");
-    (await world.only()).respond(204, {});
-    await post;
+    await fetchWith(world, "/a", {}, "", { method: "POST", status: 204 });
     for (const call of [newer, older]) call.respond(200, FRESH, "from before the change");
     await world.settle();
     expect(world.entries.held.items).toBe(0);
@@ -133,9 +124,7 @@ describe("one client's own request", () => {
 
   test("a reload with a cookie does not remove the entry for other clients", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, { ...FRESH, etag: '"1"' }, "ours");
-    await textOf(await first);
+    await textOf(await fetchWith(world, "/a", { ...FRESH, etag: '"1"' }, "ours"));
     await world.settle();
     const reload = world.send("/a", { ...COOKIE, "cache-control": "no-cache" });
     (await world.only()).respond(304, { ...FRESH, etag: '"1"' });
@@ -149,9 +138,7 @@ describe("one client's own request", () => {
 
   test("its personal response does not affect others: they still share one fill", async () => {
     const world = new ShardWorld();
-    const personal = world.send("/a", COOKIE);
-    (await world.only()).respond(200, FRESH, "mine");
-    await personal;
+    await fetchWith(world, "/a", FRESH, "mine", { requestHeaders: COOKIE });
     const all = Array.from({ length: 100 }, () => world.send("/a"));
     (await world.only()).respond(200, FRESH, "ours");
     expect(new Set(await Promise.all((await Promise.all(all)).map(textOf)))).toEqual(new Set(["ours"]));
@@ -161,8 +148,7 @@ describe("one client's own request", () => {
     const world = new ShardWorld();
     const response = world.send("/a", COOKIE);
     const first = await world.only();
-    world.purge({ kind: "tag", tag: "t" });
-    world.push();
+    pushPurge(world, { kind: "tag", tag: "t" });
     const meta = {
       v: 1,
       answered: { outcome: "hit", by: "shield" },
@@ -180,15 +166,12 @@ describe("one client's own request", () => {
 describe("validators", () => {
   test("of a body that a purge has invalidated confirm nothing, although the next tier knows the purge and has the same tag", async () => {
     const world = new ShardWorld();
-    const stored = world.send("/a");
-    (await world.only()).respond(200, { ...FRESH, etag: '"same"' }, "old");
-    await textOf(await stored);
+    await textOf(await fetchWith(world, "/a", { ...FRESH, etag: '"same"' }, "old"));
     await world.settle();
     await world.pass(61_000);
     const response = world.send("/a");
     const confirming = await world.only();
-    world.purge({ kind: "url", url: "http://site.test/a" });
-    world.push();
+    pushPurge(world, { kind: "url", url: "http://site.test/a" });
     const meta = {
       v: 1,
       answered: { outcome: "miss", by: "origin" },
@@ -207,11 +190,8 @@ describe("validators", () => {
 describe("a purge", () => {
   test("also removes the marker of an uncacheable URL: its requests share one fill again", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, { "cache-control": "no-store" }, "x");
-    await first;
-    world.purge({ kind: "url", url: "http://site.test/a" });
-    world.push();
+    await fetchWith(world, "/a", { "cache-control": "no-store" }, "x");
+    pushPurge(world, { kind: "url", url: "http://site.test/a" });
     for (let index = 0; index < 5; index += 1) void world.send("/a");
     await world.only();
   });
@@ -231,9 +211,7 @@ describe("slow readers", () => {
       pipe.end();
       for (let round = 0; round < 20; round += 1) await world.settle();
     }
-    const small = world.send("/small");
-    (await world.only()).respond(200, FRESH, "small");
-    await textOf(await small);
+    await textOf(await fetchWith(world, "/small", FRESH, "small"));
     await world.settle();
     expect(statusOf(await world.send("/small"))).toContain("hit");
     for (const reader of readers) reader.cancel();

@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from "vitest";
 import { CONFIG, ShardWorld, statusOf } from "../../fixtures/shard-world.ts";
+import { fetchWith } from "./steps.ts";
 
 const [ROUTE] = CONFIG.routes;
 
@@ -29,9 +30,7 @@ describe("RFC 9211: a fill", () => {
 
   test("that revalidated a stored response shows that", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, { "cache-control": "max-age=60", etag: '"a"' }, "body");
-    await first;
+    await fetchWith(world, "/a", { "cache-control": "max-age=60", etag: '"a"' }, "body");
     await world.pass(61_000);
     const second = world.send("/a");
     (await world.only()).respond(304, { "cache-control": "max-age=60", etag: '"a"' });

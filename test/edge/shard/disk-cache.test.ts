@@ -19,6 +19,7 @@ import { idsOfKey, rowId } from "../../../edge/shard/disk-cache/row.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
 import { MemoryRows } from "../../fixtures/memory-rows.ts";
 import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
+import { fetchWith, pushPurge } from "./steps.ts";
 
 const FRESH = { "cache-control": "max-age=600" };
 const PREFETCH = { fill: { cookies: [] }, isPrefetch: true } as const;
@@ -31,9 +32,7 @@ async function fetched(
   headers = {},
   requestHeaders = {},
 ): Promise<TierResponse> {
-  const response = world.send(path, requestHeaders);
-  (await world.only()).respond(200, { ...FRESH, ...headers }, body);
-  return response;
+  return fetchWith(world, path, { ...FRESH, ...headers }, body, { requestHeaders });
 }
 
 /** Fetches a page and requests it again, so that it is written. */
@@ -91,9 +90,7 @@ describe("after a restart", () => {
 
   test("a prefetched page is served, although no visitor had requested it", async () => {
     const world = await new ShardWorld().busy();
-    const response = world.send("/a", {}, PREFETCH);
-    (await world.only()).respond(200, FRESH, "one");
-    await response;
+    await fetchWith(world, "/a", FRESH, "one", { context: PREFETCH });
     await world.pass(1_000);
     expect(await stored(restarted(world), "/a")).toBe("one");
   });
@@ -123,9 +120,7 @@ describe("after a restart", () => {
     const world = new ShardWorld();
     await written(world, "/a", "one", { etag: '"1"' });
     await world.pass(601_000);
-    const response = world.send("/a");
-    (await world.only()).respond(304, { ...FRESH, etag: '"1"' });
-    await response;
+    await fetchWith(world, "/a", { ...FRESH, etag: '"1"' }, "", { status: 304 });
     expect(await stored(restarted(world), "/a")).toBe("one");
   });
 
@@ -153,9 +148,7 @@ describe("after a restart", () => {
     const world = new ShardWorld();
     await written(world, "/a", "one");
     await written(world, "/b", "two");
-    const change = world.send("/a", {}, {}, "POST");
-    (await world.only()).respond(204, {});
-    await change;
+    await fetchWith(world, "/a", {}, "", { method: "POST", status: 204 });
     const again = restarted(world);
     expect([await stored(again, "/a"), await stored(again, "/b")]).toEqual(["fetch", "two"]);
   });
@@ -282,8 +275,7 @@ describe("an older response does not return", () => {
     const world = await new ShardWorld().busy();
     await written(world, "/a", "one");
     await fetched(world, "/a", "two", { "cache-tag": "news" }, RELOAD);
-    world.purge({ kind: "tag", tag: "news" });
-    world.push();
+    pushPurge(world, { kind: "tag", tag: "news" });
     expect(await stored(world, "/a")).toBe("fetch");
   });
 
@@ -303,17 +295,14 @@ describe("an older response does not return", () => {
     await written(world, "/a", "one");
     world.rows.isBroken = true;
     expect(await textOf(await fetched(world, "/a", "two", { "cache-tag": "news" }, RELOAD))).toBe("two");
-    world.purge({ kind: "tag", tag: "news" });
-    world.push();
+    pushPurge(world, { kind: "tag", tag: "news" });
     expect(await stored(world, "/a")).toBe("fetch");
   });
 
   test("but one that the origin has confirmed stays on disk, and a busy shard does not write it again", async () => {
     const world = await new ShardWorld().busy();
     await written(world, "/a", "one", { etag: '"1"' });
-    const reload = world.send("/a", RELOAD);
-    (await world.only()).respond(304, { ...FRESH, etag: '"1"' });
-    await reload;
+    await fetchWith(world, "/a", { ...FRESH, etag: '"1"' }, "", { requestHeaders: RELOAD, status: 304 });
     await world.pass(1_000);
     await world.send("/a");
     expect([await stored(restarted(world), "/a"), world.diskCache.counts.written]).toEqual(["one", 1]);
@@ -351,9 +340,7 @@ describe("limits", () => {
     const world = new ShardWorld({ ...CONFIG, shelfMiB: 1 });
     await fetched(world, "/fits", "x".repeat(0.9 * MiB));
     await world.pass(1_000);
-    const response = world.send("/large", {}, PREFETCH);
-    (await world.only()).respond(200, FRESH, "x".repeat(1.1 * MiB));
-    await response;
+    await fetchWith(world, "/large", FRESH, "x".repeat(1.1 * MiB), { context: PREFETCH });
     await world.pass(1_000);
     expect(world.diskCache.counts).toMatchObject({ written: 1, evicted: 0 });
   });
@@ -374,9 +361,7 @@ describe("limits", () => {
   test("a shield writes what was requested once at a slow rate, because most of it is never requested again", async () => {
     const world = new ShardWorld();
     for (let index = 0; index < 300; index += 1) {
-      const response = world.send(`/${index}`, {}, { tier: "shield" });
-      (await world.only()).respond(200, FRESH, "page");
-      await response;
+      await fetchWith(world, `/${index}`, FRESH, "page", { context: { tier: "shield" } });
       await world.pass(100);
     }
     expect(world.diskCache.counts.written).toBeGreaterThan(DISK_CACHE_FIRST_WRITE_BURST / 2);
@@ -461,9 +446,7 @@ describe("a build's script", () => {
   const SCRIPT = { "content-type": "text/javascript", "cache-control": "max-age=31536000, immutable" };
 
   async function prefetched(world: ShardWorld, path: string, body = "// app"): Promise<TierResponse> {
-    const response = world.send(path, {}, PREFETCH);
-    (await world.only()).respond(200, SCRIPT, body);
-    return response;
+    return fetchWith(world, path, SCRIPT, body, { context: PREFETCH });
   }
 
   test("that the disk refuses is reported, and written by the next prefetch", async () => {

@@ -8,6 +8,7 @@ import { expect, test } from "vitest";
 import { millis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { type Pipe, ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";
+import { fetchWith, pushPurge } from "./steps.ts";
 
 const FRESH = { "cache-control": "max-age=600" };
 const PRIVATE = { "cache-control": "private" };
@@ -15,8 +16,7 @@ const PRIVATE = { "cache-control": "private" };
 /** A purge overtakes the pending fill. */
 async function purgeFill(world: ShardWorld): Promise<void> {
   const fill = await world.only();
-  world.purge({ kind: "everything" });
-  world.push();
+  pushPurge(world, { kind: "everything" });
   fill.respond(200, FRESH, "old");
 }
 
@@ -81,8 +81,7 @@ async function arrivingFill(world: ShardWorld): Promise<Pipe> {
 test("a request does not waste an attempt on a body that is still arriving but already purged by tag", async () => {
   const world = new ShardWorld();
   await arrivingFill(world);
-  world.purge({ kind: "tag", tag: "news" });
-  world.push();
+  pushPurge(world, { kind: "tag", tag: "news" });
   const sent = world.send("/a");
   await world.pass(100);
   await purgeFill(world);
@@ -93,8 +92,7 @@ test("a request does not waste an attempt on a body that is still arriving but a
 test("a shield fetches again for a request that comes after a tag's purge, while the purged body still arrives", async () => {
   const shield = new ShardWorld();
   await arrivingFill(shield);
-  shield.purge({ kind: "tag", tag: "news" });
-  shield.push();
+  pushPurge(shield, { kind: "tag", tag: "news" });
   const sent = shield.send("/a", {}, { tier: "shield", takesOvertaken: true });
   (await shield.only()).respond(200, FRESH, "new");
   expect([(await sent).meta.overtaken, await textOf(await sent)]).toEqual([undefined, "new"]);
@@ -103,8 +101,7 @@ test("a shield fetches again for a request that comes after a tag's purge, while
 test("a request still shares an arriving body after the purge of another tag", async () => {
   const world = new ShardWorld();
   const body = await arrivingFill(world);
-  world.purge({ kind: "tag", tag: "sports" });
-  world.push();
+  pushPurge(world, { kind: "tag", tag: "sports" });
   const response = await world.send("/a");
   body.end();
   expect([statusOf(response), await textOf(response)]).toEqual([expect.stringContaining("collapsed"), "first"]);
@@ -124,14 +121,11 @@ test("a response that a purge has overtaken at the shield is not stored by a sha
 test("a purge during a revalidation costs one more request, whose response is stored", async () => {
   const world = new ShardWorld();
   const tagged = { "cache-control": "max-age=1", etag: '"1"' };
-  const first = world.send("/a");
-  (await world.only()).respond(200, tagged, "old");
-  await textOf(await first);
+  await textOf(await fetchWith(world, "/a", tagged, "old"));
   await world.pass(1_500);
   const second = world.send("/a");
   const revalidation = await world.only();
-  world.purge({ kind: "everything" });
-  world.push();
+  pushPurge(world, { kind: "everything" });
   revalidation.respond(304, tagged);
   (await world.only()).respond(200, FRESH, "new");
   expect([statusOf(await second), await textOf(await second)]).toEqual([expect.stringContaining("stored"), "new"]);

@@ -3,6 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { CONFIG, ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 import { type Said, TwoTiers } from "../../fixtures/two-tiers.ts";
+import { fetchWith } from "./steps.ts";
 
 const BROWSER = { "user-agent": "Mozilla/5.0", accept: "text/html" };
 const TTL = { staleIfErrorSeconds: 3_600, staleWhileRevalidateSeconds: 600, forceStaleIfError: true };
@@ -97,9 +98,7 @@ test.each([
 ])("an origin that takes %i seconds shows %j, and its response is stored", async (seconds, text) => {
   const world = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", ttl: TTL }] });
   const headers = { "cache-control": "s-maxage=60" };
-  const first = world.send("/a");
-  (await world.only()).respond(200, headers, "old");
-  await textOf(await first);
+  await textOf(await fetchWith(world, "/a", headers, "old"));
   await world.pass(70_000);
   const second = world.send("/a");
   const refresh = await world.only();

@@ -9,13 +9,12 @@ import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { WHOLE_BYTES } from "../../../edge/segments/segments.ts";
 import type { Inspection } from "../../../edge/shard/inspect.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
+import { fetchWith, pushPurge } from "./steps.ts";
 
 const FRESH = { "cache-control": "max-age=600", "cache-tag": "news" };
 
 async function stored(world: ShardWorld, path: string, headers = {}, requestHeaders = {}): Promise<void> {
-  const response = world.send(path, requestHeaders);
-  (await world.only()).respond(200, { ...FRESH, ...headers }, "text");
-  await response;
+  await fetchWith(world, path, { ...FRESH, ...headers }, "text", { requestHeaders });
 }
 
 async function inspected(world: ShardWorld, path: string, headers: Record<string, string> = {}): Promise<Inspection> {
@@ -59,9 +58,7 @@ test.each([
   [EDGE_LIMITS.copyBytes + 1, "large"],
 ])("of a body of %i bytes, the reason against copies is %s", async (length, notCopied) => {
   const world = new ShardWorld();
-  const response = world.send("/a");
-  (await world.only()).respond(200, FRESH, "x".repeat(length));
-  await response;
+  await fetchWith(world, "/a", FRESH, "x".repeat(length));
   expect(await inspected(world, "/a")).toMatchObject({ lookup: "fresh", notCopied });
 });
 
@@ -72,9 +69,7 @@ test.each([
   [1, { "cache-control": "max-age=5, must-revalidate" }, "short-lived"],
 ])("of a body of %i bytes with %j, the reason against the disk is %s", async (length, headers, memoryOnly) => {
   const world = new ShardWorld();
-  const response = world.send("/a");
-  (await world.only()).respond(200, { ...FRESH, ...headers }, "x".repeat(length));
-  await response;
+  await fetchWith(world, "/a", { ...FRESH, ...headers }, "x".repeat(length));
   await world.pass(1_000);
   const tiers = memoryOnly === undefined ? ["memory", "disk"] : ["memory"];
   expect((await inspected(world, "/a")).stored).toMatchObject([{ tiers, memoryOnly }]);
@@ -129,9 +124,7 @@ test("what only the disk has is found there, and stays there", async () => {
 
 test("the largest body on disk is not too large for a copy after a restart", async () => {
   const world = new ShardWorld();
-  const response = world.send("/a");
-  (await world.only()).respond(200, FRESH, "x".repeat(WHOLE_BYTES));
-  await response;
+  await fetchWith(world, "/a", FRESH, "x".repeat(WHOLE_BYTES));
   await world.pass(1_000);
   for (const each of [world, new ShardWorld(CONFIG, undefined, world)])
     expect(await inspected(each, "/a")).toMatchObject({ lookup: "fresh", notCopied: undefined });
@@ -163,11 +156,9 @@ describe("the result of a lookup", () => {
   test("tells purges from before the response's fetch from later ones", async () => {
     const world = new ShardWorld();
     world.purge({ kind: "prefix", prefix: "//site.test/a" });
-    world.purge({ kind: "tag", tag: "other" });
-    world.push();
+    pushPurge(world, { kind: "tag", tag: "other" });
     await stored(world, "/a");
-    world.purge({ kind: "url", url: "http://site.test/a" }, "soft");
-    world.push();
+    pushPurge(world, { kind: "url", url: "http://site.test/a" }, "soft");
     const { lookup, stored: found } = await inspected(world, "/a");
     expect([lookup, found[0]?.purges]).toEqual([
       "soft-purged",
@@ -211,9 +202,7 @@ describe("the result of a lookup", () => {
   test("is unshared after two responses that were for one client only", async () => {
     const world = new ShardWorld();
     for (const lookup of ["absent", "unshared"]) {
-      const response = world.send("/a");
-      (await world.only()).respond(200, { "cache-control": "private" }, "mine");
-      await response;
+      await fetchWith(world, "/a", { "cache-control": "private" }, "mine");
       expect((await inspected(world, "/a")).lookup).toBe(lookup);
     }
   });
@@ -221,12 +210,9 @@ describe("the result of a lookup", () => {
   test.each([200, 404])("names the reason after one private %i, until a purge", async (status) => {
     const world = new ShardWorld();
     const visitor = { "user-agent": "a browser" };
-    const response = world.send("/a", visitor);
-    (await world.only()).respond(status, { "cache-control": "no-store" }, "mine");
-    await response;
+    await fetchWith(world, "/a", { "cache-control": "no-store" }, "mine", { requestHeaders: visitor, status });
     expect(await inspected(world, "/a", visitor)).toMatchObject({ lookup: "absent", wholeBy: "no-store" });
-    world.purge({ kind: "url", url: "http://site.test/a" });
-    world.push();
+    pushPurge(world, { kind: "url", url: "http://site.test/a" });
     expect((await inspected(world, "/a", visitor)).wholeBy).toBe("scout");
   });
 

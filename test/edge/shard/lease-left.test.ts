@@ -7,13 +7,12 @@ import { epochMillis } from "../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../edge/limits.ts";
 import { LEASE_SHORT_MILLIS } from "../../../edge/shard/purges/purge-state.ts";
 import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
+import { fetchWith } from "./steps.ts";
 
 /** A shard that holds a page, with this much of its lease left. */
 async function holding(leaseLeft: number) {
   const world = new ShardWorld();
-  const first = world.send("/page");
-  (await world.only()).respond(200, { "cache-control": "max-age=600" }, "page");
-  await first;
+  await fetchWith(world, "/page", { "cache-control": "max-age=600" }, "page");
   await world.pass(LIMITS.leaseMillis - leaseLeft);
   return world;
 }

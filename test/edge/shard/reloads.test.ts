@@ -5,6 +5,7 @@ import { millis } from "../../../config/runtime/units.ts";
 import { RELOAD_PAUSE_MILLIS } from "../../../edge/shard/request/reloads.ts";
 import { EdgeWorld } from "../../fixtures/edge-world.ts";
 import { statusOf, textOf } from "../../fixtures/shard-world.ts";
+import { fetchWith } from "./steps.ts";
 
 describe("a reload", () => {
   const RELOAD = { "cache-control": "max-age=0" };
@@ -28,9 +29,7 @@ describe("a reload", () => {
     "with %j just after another waits for a revalidation of its own",
     async (headers) => {
       const world = await stored();
-      const first = world.send("/page", headers);
-      (await world.only()).respond(304, versioned(1));
-      await first;
+      await fetchWith(world, "/page", versioned(1), "", { requestHeaders: headers, status: 304 });
       await world.pass(1);
       const second = world.send("/page", headers);
       await world.settle();

@@ -4,6 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";
+import { fetchWith, pushPurge } from "./steps.ts";
 
 const FRESH = { "cache-control": "max-age=60" };
 const URL_A = { kind: "url", url: "http://site.test/a" } as const;
@@ -86,9 +87,7 @@ describe("storing and coalescing", () => {
   test("requests for an uncacheable URL do not queue behind each other for a while", async () => {
     const world = new ShardWorld();
     for (let count = 0; count < 2; count += 1) {
-      const earlier = world.send("/a");
-      (await world.only()).respond(200, { "cache-control": "no-store" }, "x");
-      await earlier;
+      await fetchWith(world, "/a", { "cache-control": "no-store" }, "x");
     }
     void world.send("/a");
     void world.send("/a");
@@ -171,8 +170,7 @@ describe("purges", () => {
     const world = new ShardWorld();
     const request = world.send("/a");
     const before = await world.only();
-    world.purge(URL_A);
-    world.push();
+    pushPurge(world, URL_A);
     before.respond(200, FRESH, "old");
     (await world.only()).respond(200, FRESH, "new");
     expect(await textOf(await request)).toBe("new");
@@ -184,8 +182,7 @@ describe("purges", () => {
     const world = new ShardWorld();
     const request = world.send("/a");
     const before = await world.only();
-    world.purge({ kind: "tag", tag: "shoes" });
-    world.push();
+    pushPurge(world, { kind: "tag", tag: "shoes" });
     before.respond(200, { ...FRESH, "cache-tag": "shoes" }, "old");
     (await world.only()).respond(200, { ...FRESH, "cache-tag": "shoes" }, "new");
     expect(await textOf(await request)).toBe("new");
@@ -196,8 +193,7 @@ describe("purges", () => {
     const all = [];
     for (let index = 0; index < 300; index += 1) {
       all.push(world.send("/a"));
-      world.purge({ kind: "url", url: `http://site.test/other/${index}` });
-      world.push();
+      pushPurge(world, { kind: "url", url: `http://site.test/other/${index}` });
       await world.settle();
     }
     (await world.only()).respond(200, FRESH, "one");
@@ -208,8 +204,7 @@ describe("purges", () => {
     const world = new ShardWorld();
     const early = world.send("/a");
     const first = await world.only();
-    world.purge(URL_A);
-    world.push();
+    pushPurge(world, URL_A);
     const late = world.send("/a");
     const second = await world.only();
     second.respond(200, FRESH, "new");
@@ -221,9 +216,7 @@ describe("purges", () => {
   test("a soft purge makes an entry stale and a hard one invalidates it, in either order", async () => {
     for (const order of [["soft", "hard"], ["hard", "soft"], ["soft"]] as const) {
       const world = new ShardWorld();
-      const first = world.send("/a");
-      (await world.only()).respond(200, { ...FRESH, etag: '"1"' }, "old");
-      await first;
+      await fetchWith(world, "/a", { ...FRESH, etag: '"1"' }, "old");
       await world.settle();
       for (const severity of order) world.purge(URL_A, severity);
       world.push();
@@ -235,14 +228,11 @@ describe("purges", () => {
 
   test.each(["before", "after"])("a request that comes %s an overtaken 304 shares one new fetch", async (when) => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, { "cache-control": "max-age=1", etag: '"1"' }, "old");
-    await first;
+    await fetchWith(world, "/a", { "cache-control": "max-age=1", etag: '"1"' }, "old");
     await world.pass(400_000);
     const waiting = [world.send("/a")];
     const revalidation = await world.only();
-    world.purge(URL_A);
-    world.push();
+    pushPurge(world, URL_A);
     const steps = [() => waiting.push(world.send("/a")), () => revalidation.respond(304, { etag: '"1"' })];
     for (const step of when === "before" ? steps : steps.toReversed()) {
       step();
@@ -257,20 +247,16 @@ describe("purges", () => {
     async (state) => {
       const world = new ShardWorld();
       const headers = { "cache-control": "max-age=1, stale-while-revalidate=60", etag: '"1"' };
-      const first = world.send("/a");
-      (await world.only()).respond(200, headers, "old");
-      await first;
+      await fetchWith(world, "/a", headers, "old");
       await world.pass(2_000);
       await world.send("/a");
       const slow = await world.only();
-      world.purge(URL_A, "soft");
-      world.push();
+      pushPurge(world, URL_A, "soft");
       await world.send("/a");
       const between = await world.only();
       if (state === "has ended") between.respond(304, headers);
       await world.settle();
-      world.purge(URL_A);
-      world.push();
+      pushPurge(world, URL_A);
       slow.respond(304, headers);
       const repetition = await world.only();
 
@@ -285,15 +271,12 @@ describe("purges", () => {
 
   test("a 304 does not revive a body that a purge has invalidated in the meantime", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, { "cache-control": "max-age=1", etag: '"1"' }, "old");
-    await first;
+    await fetchWith(world, "/a", { "cache-control": "max-age=1", etag: '"1"' }, "old");
     await world.pass(400_000);
     const second = world.send("/a");
     const revalidation = await world.only();
     expect(revalidation.request.headers.get("if-none-match")).toBe('"1"');
-    world.purge(URL_A);
-    world.push();
+    pushPurge(world, URL_A);
     revalidation.respond(304, { etag: '"1"' });
     const refetch = await world.only();
     expect(refetch.request.headers.has("if-none-match")).toBe(false);
@@ -337,9 +320,7 @@ describe("purges", () => {
 
   test("a shard queries its hub only if a request needs newer purges, and never while it is idle", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, { "cache-control": "max-age=600" }, "x");
-    await first;
+    await fetchWith(world, "/a", { "cache-control": "max-age=600" }, "x");
     expect(world.hubCalls).toBe(1);
     await world.send("/a");
     expect(world.hubCalls).toBe(1);
@@ -356,9 +337,7 @@ describe("purges", () => {
     ["refuse", 503, "cut-off"],
   ] as const)("cut off from its hub, a route that says %s returns %i", async (whenCutOff, status, detail) => {
     const world = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", whenCutOff }] });
-    const first = world.send("/a");
-    (await world.only()).respond(200, { "cache-control": "max-age=600" }, "x");
-    await first;
+    await fetchWith(world, "/a", { "cache-control": "max-age=600" }, "x");
     await world.settle();
     world.hubReachable = false;
     await world.pass(5_000);
@@ -373,9 +352,7 @@ describe("stale responses", () => {
 
   test("stale is served by the tier that serves clients, with one refresh for any number of requests", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, SWR, "old");
-    await first;
+    await fetchWith(world, "/a", SWR, "old");
     await world.pass(5_000);
     const responses = await Promise.all(Array.from({ length: 20 }, () => world.send("/a")));
     for (const response of responses) expect(await textOf(response)).toBe("old");
@@ -386,9 +363,7 @@ describe("stale responses", () => {
 
   test("a shield never serves a stale response to a shard", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, SWR, "old");
-    await first;
+    await fetchWith(world, "/a", SWR, "old");
     await world.pass(5_000);
     const response = world.send("/a", {}, { tier: "shield" });
     (await world.only()).respond(200, SWR, "new");
@@ -401,9 +376,7 @@ describe("stale responses", () => {
       ["shield", 502],
     ] as const) {
       const world = new ShardWorld();
-      const first = world.send("/a");
-      (await world.only()).respond(200, { "cache-control": "max-age=1" }, "old");
-      await first;
+      await fetchWith(world, "/a", { "cache-control": "max-age=1" }, "old");
       await world.pass(5_000);
       const response = world.send("/a", {}, { tier });
       (await world.only()).fail();
@@ -413,14 +386,11 @@ describe("stale responses", () => {
 
   test("a purged response is never served stale, even if the origin fails", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, { "cache-control": "max-age=1" }, "old");
-    await first;
+    await fetchWith(world, "/a", { "cache-control": "max-age=1" }, "old");
     await world.pass(5_000);
     const response = world.send("/a");
     const revalidation = await world.only();
-    world.purge(URL_A);
-    world.push();
+    pushPurge(world, URL_A);
     revalidation.fail();
     expect((await response).status).toBe(502);
   });
@@ -429,9 +399,7 @@ describe("stale responses", () => {
 describe("what a stored response can serve", () => {
   async function stored() {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, { ...FRESH, etag: '"1"' }, "0123456789");
-    await first;
+    await fetchWith(world, "/a", { ...FRESH, etag: '"1"' }, "0123456789");
     await world.settle();
     return world;
   }
@@ -474,9 +442,7 @@ describe("what a stored response can serve", () => {
     expect((await post).status).toBe(201);
     const filling = world.send("/a");
     const fill = await world.only();
-    const again = world.send("/a", {}, {}, "POST");
-    (await world.only()).respond(200, {}, "done");
-    await again;
+    await fetchWith(world, "/a", {}, "done", { method: "POST" });
     fill.respond(200, FRESH, "from before the second POST");
     expect(statusOf(await filling)).toBe("meridian-shard;fwd=uri-miss;fwd-status=200;detail=invalidated");
     await world.settle();

@@ -3,6 +3,7 @@
 
 import { expect, test } from "vitest";
 import { ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";
+import { fetchWith, pushPurge } from "./steps.ts";
 
 const URL_A = { kind: "url", url: "http://site.test/a" } as const;
 const KIND = { "cache-control": "max-age=600, stale-while-revalidate=60", etag: '"1"' };
@@ -10,12 +11,9 @@ const STRICT = { "cache-control": "max-age=600, must-revalidate", etag: '"1"' };
 
 async function softlyPurged(headers: Record<string, string>): Promise<ShardWorld> {
   const world = new ShardWorld();
-  const first = world.send("/a");
-  (await world.only()).respond(200, headers, "old");
-  await first;
+  await fetchWith(world, "/a", headers, "old");
   await world.settle();
-  world.purge(URL_A, "soft");
-  world.push();
+  pushPurge(world, URL_A, "soft");
   return world;
 }
 const crowd = (world: ShardWorld) => Promise.all(Array.from({ length: 100 }, () => world.send("/a")));

@@ -11,6 +11,7 @@ import { Slots } from "../../../origin/admission/slots.ts";
 import { fetchHeaders, navigationHeaders, subresourceHeaders } from "../../fixtures/browser-headers.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
 import { UNMARKED_CRAWLERS } from "../../fixtures/user-agents.ts";
+import { fetchWith, pushPurge } from "../shard/steps.ts";
 
 const FRESH = { "cache-control": "max-age=600, stale-while-revalidate=60" };
 
@@ -55,8 +56,7 @@ describe("after a purge of everything", () => {
         await visit;
       }
     }
-    world.purge({ kind: "everything" });
-    world.push();
+    pushPurge(world, { kind: "everything" });
     const visited = Promise.all(["/blocks", ...pages].map((page) => world.send(page)));
     expect(await respondToAll(world)).toEqual(["/blocks", "/e", "/c", "/f", "/a", "/d", "/b"]);
     expect((await visited).map(({ status }) => status)).toEqual([200, 200, 200, 200, 200, 200, 200]);
@@ -72,20 +72,16 @@ describe("after a purge of everything", () => {
       call.respond(200, FRESH, "page");
       await visit;
       for (let count = 0; round === 0 && count < 8; count += 1) await world.send("/page");
-      world.purge({ kind: "everything" });
-      world.push();
+      pushPurge(world, { kind: "everything" });
     }
     expect(uses).toEqual([0, 8, 4, 2]);
   });
 
   test("a shield adds its own use count to that of the shard", async () => {
     const world = new ShardWorld();
-    const first = world.send("/page", {}, { tier: "shield" });
-    (await world.only()).respond(200, FRESH, "page");
-    await first;
+    await fetchWith(world, "/page", FRESH, "page", { context: { tier: "shield" } });
     for (let count = 0; count < 3; count += 1) await world.send("/page", {}, { tier: "shield" });
-    world.purge({ kind: "everything" });
-    world.push();
+    pushPurge(world, { kind: "everything" });
     void world.send("/page", {}, { tier: "shield", demand: { uses: 40, waits: true } });
     expect((await world.only()).request.context.demand).toEqual({ uses: 43, waits: true });
   });
@@ -96,8 +92,7 @@ test("after a soft purge the background refresh ranks below requests that a clie
   const first = world.send("/page");
   await respondToAll(world);
   await first;
-  world.purge({ kind: "everything" }, "soft");
-  world.push();
+  pushPurge(world, { kind: "everything" }, "soft");
   const visits = Promise.all([world.send("/blocks"), world.send("/page"), world.send("/new")]);
   expect(await respondToAll(world)).toEqual(["/blocks", "/new", "/page"]);
   expect((await visits).map(({ meta }) => meta.answered.outcome)).toEqual(["miss", "stale", "miss"]);

@@ -3,6 +3,7 @@
 import { describe, expect, test } from "vitest";
 import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
+import { fetchWith } from "../shard/steps.ts";
 
 const FRESH = { "cache-control": "max-age=60" };
 
@@ -110,9 +111,7 @@ describe("a response that does not fit the request", () => {
 
   test("does not replace stored responses that may be served stale", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, { "cache-control": "max-age=60, stale-if-error=600" }, "body");
-    await first;
+    await fetchWith(world, "/a", { "cache-control": "max-age=60, stale-if-error=600" }, "body");
     await world.pass(61_000);
     const second = world.send("/a");
     (await world.only()).respond(304, FRESH);

@@ -7,6 +7,7 @@ import { COMPARED_FILE_BYTES } from "../../../../edge/shard/fetch/compared-bodie
 import { subresourceHeaders, withCookie } from "../../../fixtures/browser-headers.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../../fixtures/two-tiers.ts";
+import { fetchWith } from "../steps.ts";
 
 const FILE = { "content-type": "image/png", "cache-control": "max-age=60", etag: '"1"' };
 const IMAGE = subresourceHeaders("image", 1);
@@ -55,9 +56,7 @@ test.each([
 test("a logged-in visitor gets a large file from the cache once the origin's ETag matches, and the fetch is cancelled", async () => {
   const world = new ShardWorld();
   const body = "x".repeat(COMPARED_FILE_BYTES + 1);
-  const first = world.send("/a.zip");
-  (await world.only()).respond(200, FILE, body);
-  await textOf(await first);
+  await textOf(await fetchWith(world, "/a.zip", FILE, body));
   const response = world.send("/a.zip", { cookie: "PHPSESSID=1" });
   const pipe = (await world.only()).stream(200, FILE, body.length);
   expect([statusOf(await response), pipe.cancelled]).toEqual([expect.stringContaining(";hit"), true]);

@@ -8,6 +8,7 @@ import { SEGMENT_BYTES } from "../../../../edge/segments/segments.ts";
 import { bodyOf, LargeOrigin, untilDone } from "../../../fixtures/large-origin.ts";
 import { ShardWorld, textOf } from "../../../fixtures/shard-world.ts";
 import { type Said, type Seen, TwoTiers } from "../../../fixtures/two-tiers.ts";
+import { fetchWith } from "../steps.ts";
 
 const FOR_EVER = "public, max-age=31536000, immutable";
 const FILE = { "cache-control": FOR_EVER, "content-type": "text/javascript", etag: '"a"' };
@@ -168,9 +169,7 @@ test("a shard without a lease does not take its file for the origin's response",
     regions: { weur: {} },
     routes: [{ name: "pages", origin: "shop", whenCutOff: "revalidate" }],
   });
-  const first = world.send("/app.js");
-  (await world.only()).respond(200, FILE, "code");
-  await textOf(await first);
+  await textOf(await fetchWith(world, "/app.js", FILE, "code"));
   world.hubReachable = false;
   await world.pass(30_000);
   const second = world.send("/app.js");

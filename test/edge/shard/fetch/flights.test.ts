@@ -14,6 +14,7 @@ import { FillAllowance } from "../../../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../../../edge/sharing/predictor.ts";
 import { navigationHeaders } from "../../../fixtures/browser-headers.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
+import { pushPurge } from "../steps.ts";
 
 const TIMEOUT = millis(10_000);
 const SHARED = { confirm: undefined, flightKind: "shared-fill" } as const;
@@ -81,11 +82,9 @@ describe("a request", () => {
   test("does not join a flight from before a purge of its URL, but joins one from before another purge", async () => {
     const { world, requestFor, join } = begin();
     join(requestFor("/a"));
-    world.purge({ kind: "url", url: "http://site.test/b" });
-    world.push();
+    pushPurge(world, { kind: "url", url: "http://site.test/b" });
     expect(join(requestFor("/a")).isLeader).toBe(false);
-    world.purge({ kind: "url", url: "http://site.test/a" });
-    world.push();
+    pushPurge(world, { kind: "url", url: "http://site.test/a" });
     expect(join(requestFor("/a")).isLeader).toBe(true);
   });
 

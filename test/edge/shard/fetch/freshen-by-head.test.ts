@@ -4,6 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { HEAD_FILL_BYTES } from "../../../../edge/shard/fetch/head-as-get.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
+import { fetchWith, pushPurge } from "../steps.ts";
 
 const LARGE = "x".repeat(HEAD_FILL_BYTES + 1);
 const DATE = "Wed, 31 Dec 2025 00:00:00 GMT";
@@ -12,9 +13,7 @@ const FRESH = { "cache-control": "max-age=60", etag: '"a"' };
 /** A world with a stored response that is now stale, or still fresh. */
 async function worldWith(headers: Record<string, string>, age = 61_000): Promise<ShardWorld> {
   const world = new ShardWorld();
-  const first = world.send("/a");
-  (await world.only()).respond(200, headers, LARGE);
-  await first;
+  await fetchWith(world, "/a", headers, LARGE);
   await world.pass(age);
   return world;
 }
@@ -72,8 +71,7 @@ describe("a HEAD with the stored validators", () => {
     const world = await worldWith(FRESH);
     const response = world.send("/a", { "cache-control": "no-cache" }, {}, "HEAD");
     const call = await world.only();
-    world.purge({ kind: "url", url: "http://site.test/a" });
-    world.push();
+    pushPurge(world, { kind: "url", url: "http://site.test/a" });
     call.respond(200, FRESH);
     await response;
     expect(await isHit(world)).toBe(false);

@@ -3,15 +3,14 @@
 
 import { expect, test } from "vitest";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
+import { fetchWith } from "../steps.ts";
 
 const [ROUTE] = CONFIG.routes;
 const KEEPING = { ...CONFIG, routes: [{ ...ROUTE, name: "pages", origin: "shop", storePost: "explicit" as const }] };
 const OF_ITS_URL = { "cache-control": "max-age=60", "content-location": "/a" };
 
 async function post(world: ShardWorld, headers: Record<string, string>, status = 200, more = {}): Promise<string> {
-  const pending = world.send("/a", more, {}, "POST");
-  (await world.only()).respond(status, headers, "posted");
-  const response = await pending;
+  const response = await fetchWith(world, "/a", headers, "posted", { method: "POST", requestHeaders: more, status });
   expect(await textOf(response)).toBe("posted");
   await world.settle();
   return statusOf(response);

@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import { navigationHeaders } from "../../../fixtures/browser-headers.ts";
 import { ShardWorld, textOf } from "../../../fixtures/shard-world.ts";
+import { fetchWith } from "../steps.ts";
 
 const FRESH = { "cache-control": "max-age=600" };
 
@@ -40,9 +41,7 @@ test.each([
   { areChangesReported: false, fills: 0 },
 ])("a scout is followed by $fills fills if reported is $areChangesReported", async ({ areChangesReported, fills }) => {
   const world = Object.assign(new ShardWorld(), { areChangesReported });
-  const visit = world.send("/page", navigationHeaders(1));
-  (await world.only()).respond(200, FRESH, "page");
-  await textOf(await visit);
+  await textOf(await fetchWith(world, "/page", FRESH, "page", { requestHeaders: navigationHeaders(1) }));
   await world.settle();
   expect(world.requests).toHaveLength(fills);
 });

@@ -7,6 +7,7 @@ import { millis } from "../../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import type { ResponseMeta } from "../../../../edge/tier/wire.ts";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
+import { fetchWith } from "../steps.ts";
 
 const ROUTE = { name: "pages", origin: "shop", whenCutOff: "serve" } as const;
 const SHIELDED: ResponseMeta = {
@@ -20,9 +21,7 @@ const SHIELDED: ResponseMeta = {
 /** A shard that holds a page and can no longer reach its hub. */
 async function cutOff(cacheControl: string, headers: Record<string, string> = {}) {
   const world = new ShardWorld({ ...CONFIG, routes: [ROUTE] });
-  const first = world.send("/page");
-  (await world.only()).respond(200, { "cache-control": cacheControl, ...headers }, "page");
-  await first;
+  await fetchWith(world, "/page", { "cache-control": cacheControl, ...headers }, "page");
   world.hubReachable = false;
   await world.pass(5_000);
   return world;
@@ -55,9 +54,7 @@ test("a relayed response keeps its own reason", async () => {
 describe("a route that revalidates while it is cut off", () => {
   const revalidating = async (headers: Record<string, string>) => {
     const world = new ShardWorld({ ...CONFIG, routes: [{ ...ROUTE, whenCutOff: "revalidate" }] });
-    const first = world.send("/page");
-    (await world.only()).respond(200, { "cache-control": "max-age=60", ...headers }, "old");
-    await first;
+    await fetchWith(world, "/page", { "cache-control": "max-age=60", ...headers }, "old");
     world.hubReachable = false;
     await world.pass(5_000);
     const again = world.send("/page");
@@ -86,9 +83,7 @@ describe("a route that revalidates while it is cut off", () => {
   test("fetches again if only a date was revalidated by an earlier request", async () => {
     const dated = { "last-modified": "Wed, 31 Dec 2025 00:00:00 GMT" };
     const world = new ShardWorld({ ...CONFIG, routes: [{ ...ROUTE, whenCutOff: "revalidate" }] });
-    const first = world.send("/page");
-    (await world.only()).respond(200, { "cache-control": "max-age=0", ...dated }, "old");
-    await first;
+    await fetchWith(world, "/page", { "cache-control": "max-age=0", ...dated }, "old");
     // Late enough for the lease to expire before the response, and early enough not to renew it.
     await world.pass(900);
     const again = world.send("/page");
@@ -105,9 +100,7 @@ describe("a route that revalidates while it is cut off", () => {
 
   test("does not serve stored responses if the lease expired while the next tier failed", async () => {
     const world = new ShardWorld({ ...CONFIG, routes: [{ ...ROUTE, whenCutOff: "revalidate" }] });
-    const first = world.send("/page");
-    (await world.only()).respond(200, { "cache-control": "max-age=0, stale-if-error=600", etag: '"1"' }, "old");
-    await first;
+    await fetchWith(world, "/page", { "cache-control": "max-age=0, stale-if-error=600", etag: '"1"' }, "old");
     await world.pass(900);
     const again = world.send("/page");
     const call = await world.only();

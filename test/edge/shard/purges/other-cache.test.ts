@@ -7,6 +7,7 @@ import { PURGE_LIMITS } from "../../../../control-plane/purge/limits.ts";
 import { OTHER_CACHE_MARGIN_MILLIS } from "../../../../edge/shard/purges/settling.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
 import { TwoTiers } from "../../../fixtures/two-tiers.ts";
+import { fetchWith, isStored, pushPurge } from "../steps.ts";
 
 const { otherCacheMillis: DISTRUST } = PURGE_LIMITS;
 const URL = { kind: "url", url: "http://site.test/a" } as const;
@@ -16,39 +17,24 @@ const MISS = { ...FRESH, "cf-cache-status": "MISS" };
 
 /** Sends a request, has the tier above respond with these headers, and returns what came. */
 async function filled(world: ShardWorld, headers: Record<string, string>, body: string, path = "/a") {
-  const sent = world.send(path);
-  (await world.only()).respond(body === "" ? 304 : 200, headers, body);
-  const response = await sent;
+  const response = await fetchWith(world, path, headers, body, { status: body === "" ? 304 : 200 });
   const text = await textOf(response);
   await world.settle();
   return { text, status: statusOf(response) };
 }
-/** Whether a request is served without the tier above. */
-async function isStored(world: ShardWorld, path = "/a"): Promise<boolean> {
-  const response = world.send(path);
-  await world.settle();
-  const calls = world.requests.splice(0);
-  for (const one of calls) one.fail();
-  await response;
-  return calls.length === 0;
-}
-function purge(world: ShardWorld, ...how: Parameters<ShardWorld["purge"]>): void {
-  world.purge(...how);
-  world.push();
-}
 
 test("a hit of another cache is stored while no purge matches it, and its age counts", async () => {
   const world = new ShardWorld().joined();
-  purge(world, { kind: "url", url: "http://site.test/b" });
+  pushPurge(world, { kind: "url", url: "http://site.test/b" });
   expect((await filled(world, HIT, "one")).status).toContain("stored;ttl=500");
   expect(await isStored(world)).toBe(true);
-  purge(world, URL);
+  pushPurge(world, URL);
   expect(await isStored(world)).toBe(false);
 });
 
 test.each(["hard", "soft"] as const)("after a %s purge it serves its request and is not stored", async (severity) => {
   const world = new ShardWorld().joined();
-  purge(world, URL, severity);
+  pushPurge(world, URL, severity);
   const got = await filled(world, HIT, "old");
   expect(got).toEqual({ text: "old", status: "meridian-shard;fwd=uri-miss;fwd-status=200;detail=other-cache" });
   expect(await isStored(world)).toBe(false);
@@ -56,14 +42,14 @@ test.each(["hard", "soft"] as const)("after a %s purge it serves its request and
 
 test("a purged tag that only the response names counts too", async () => {
   const world = new ShardWorld().joined();
-  purge(world, { kind: "tag", tag: "t" });
+  pushPurge(world, { kind: "tag", tag: "t" });
   expect((await filled(world, { ...HIT, "cache-tag": "t" }, "old")).status).toContain("detail=other-cache");
   expect((await filled(world, { ...HIT, "cache-tag": "u" }, "old", "/b")).status).toContain("stored");
 });
 
 test("all requests that wait for a purged object share one fetch, however popular it is", async () => {
   const world = new ShardWorld().joined();
-  purge(world, URL);
+  pushPurge(world, URL);
   for (const round of ["first", "second"]) {
     const waiting = Array.from({ length: 300 }, () => world.send("/a"));
     (await world.only()).respond(200, HIT, round);
@@ -77,7 +63,7 @@ test("a purge that arrives during the fetch costs one more fetch, not a loop", a
   const world = new ShardWorld().joined();
   const sent = world.send("/a");
   const first = await world.only();
-  purge(world, URL);
+  pushPurge(world, URL);
   first.respond(200, HIT, "old");
   (await world.only()).respond(200, HIT, "old");
   expect(statusOf(await sent)).toContain("detail=other-cache");
@@ -85,7 +71,7 @@ test("a purge that arrives during the fetch costs one more fetch, not a loop", a
 
 test("what the other cache fetches itself is stored, and its later confirmations keep it", async () => {
   const world = new ShardWorld().joined();
-  purge(world, URL);
+  pushPurge(world, URL);
   expect((await filled(world, MISS, "new")).status).toContain("stored");
   await world.pass(601_000);
   const confirmed = await filled(world, HIT, "");
@@ -96,12 +82,10 @@ test("what the other cache fetches itself is stored, and its later confirmations
 test("its confirmation does not undo a recent soft purge, by GET or by HEAD", async () => {
   const world = new ShardWorld().joined();
   await filled(world, MISS, "old");
-  purge(world, URL, "soft");
+  pushPurge(world, URL, "soft");
   expect((await filled(world, HIT, "")).text).toBe("old");
   expect(await isStored(world)).toBe(false);
-  const head = world.send("/a", { "cache-control": "no-cache" }, {}, "HEAD");
-  (await world.only()).respond(200, HIT);
-  await head;
+  await fetchWith(world, "/a", HIT, "", { method: "HEAD", requestHeaders: { "cache-control": "no-cache" } });
   expect(await isStored(world)).toBe(false);
 });
 
@@ -109,15 +93,15 @@ test("a shard does not store what its shield only passes on, and stores what the
   const tiers = new TwoTiers({}, () => ({ headers: HIT, body: "x" }));
   tiers.shield.joined();
   tiers.shard.joined();
-  purge(tiers.shield, URL);
-  purge(tiers.shard, URL);
+  pushPurge(tiers.shield, URL);
+  pushPurge(tiers.shard, URL);
   for (const path of ["/a", "/a", "/b", "/b"]) await tiers.get(path);
   expect(tiers.seen.map(({ path }) => path)).toEqual(["/a", "/a", "/b"]);
 });
 
 test("without a lease the response says so, although it is not stored", async () => {
   const world = new ShardWorld().joined();
-  purge(world, URL);
+  pushPurge(world, URL);
   world.leases = false;
   expect((await filled(world, HIT, "old")).status).toContain("detail=cut-off");
 });
@@ -139,7 +123,7 @@ const SCOPES: readonly Scope[] = [
 
 test.each(SCOPES)("after a purge of %o, a hit is stored if it is newer by the margin", async (scope) => {
   const world = new ShardWorld().joined();
-  purge(world, scope);
+  pushPurge(world, scope);
   await world.pass(OTHER_CACHE_MARGIN_MILLIS + 2_000);
   expect(await stores(world, { ...HIT, age: "3" })).toBe(false);
   expect(await stores(world, { ...HIT, age: "2" })).toBe(true);
@@ -153,7 +137,7 @@ test.each([
   ["has a low age and an old date", { ...HIT, age: "1", date: "Wed, 31 Dec 2025 23:59:00 GMT" }],
 ])("a hit that %s is stored once the distrust has ended", async (_, headers) => {
   const world = new ShardWorld().joined();
-  purge(world, URL);
+  pushPurge(world, URL);
   await world.pass(DISTRUST - 1);
   expect(await stores(world, headers)).toBe(false);
   await world.pass(1);
@@ -162,18 +146,18 @@ test.each([
 
 test("the latest matching purge counts, and purges of other objects do not", async () => {
   const world = new ShardWorld().joined();
-  purge(world, URL);
+  pushPurge(world, URL);
   await world.pass(DISTRUST);
-  purge(world, { kind: "tag", tag: "t" }, "soft");
+  pushPurge(world, { kind: "tag", tag: "t" }, "soft");
   expect(await stores(world, HIT)).toBe(false);
   await world.pass(DISTRUST);
-  purge(world, { kind: "tag", tag: "u" });
+  pushPurge(world, { kind: "tag", tag: "u" });
   expect(await stores(world, HIT)).toBe(true);
 });
 
 test("a new isolate neither shortens nor prolongs the distrust", async () => {
   const before = new ShardWorld().joined();
-  purge(before, URL);
+  pushPurge(before, URL);
   await before.pass(DISTRUST - 1);
   const world = new ShardWorld(undefined, undefined, before);
   expect(await stores(world, HIT)).toBe(false);
@@ -208,7 +192,7 @@ test("a hit is not stored while a purge that another one overtook is missing", a
 
 test("what the other cache fetched during a settle time is distrusted, unless it is new enough", async () => {
   const world = new ShardWorld().joined();
-  purge(world, URL, "hard", { settleSeconds: 120, minVersion: { notEtags: ['"v1"'] } });
+  pushPurge(world, URL, "hard", { settleSeconds: 120, minVersion: { notEtags: ['"v1"'] } });
   await world.pass(150_000);
   expect(await stores(world, HIT)).toBe(false);
   expect(await stores(world, { ...HIT, etag: '"v2"' })).toBe(true);
@@ -220,7 +204,7 @@ test.each([
 ])("a confirmation that %s ends a soft purge", async (_, pause, age) => {
   const world = new ShardWorld().joined();
   await filled(world, MISS, "unchanged");
-  purge(world, URL, "soft");
+  pushPurge(world, URL, "soft");
   await world.pass(pause);
   expect((await filled(world, { ...HIT, age }, "")).text).toBe("unchanged");
   expect(await isStored(world)).toBe(true);

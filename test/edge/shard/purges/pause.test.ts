@@ -5,6 +5,7 @@ import { LIMITS } from "../../../../config/limits.ts";
 import { millis } from "../../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../../edge/limits.ts";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
+import { fetchWith } from "../steps.ts";
 
 const PROVISIONAL = { provisionalMillis: millis(LIMITS.leaseMillis) };
 type WhenCutOff = "serve" | "revalidate" | "refuse";
@@ -12,9 +13,7 @@ type WhenCutOff = "serve" | "revalidate" | "refuse";
 /** A shard with a stored page. Its hub responds with `pending` until `heard` is called. */
 async function paused(whenCutOff: WhenCutOff, pending: object, cacheControl = "max-age=600") {
   const world = new ShardWorld({ ...CONFIG, routes: [{ name: "pages", origin: "shop", whenCutOff }] });
-  const first = world.send("/page");
-  (await world.only()).respond(200, { "cache-control": cacheControl, etag: '"1"' }, "old");
-  await first;
+  await fetchWith(world, "/page", { "cache-control": cacheControl, etag: '"1"' }, "old");
   await world.pass(50_000);
   const { promise, resolve } = Promise.withResolvers<void>();
   world.hearing = { pending, done: promise };

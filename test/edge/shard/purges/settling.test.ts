@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { MiB } from "../../../../config/runtime/units.ts";
 import { bodyOf, bytesOf, LargeOrigin, untilDone } from "../../../fixtures/large-origin.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
+import { fetchWith, isStored, pushPurge } from "../steps.ts";
 
 const URL = { kind: "url", url: "http://site.test/a" } as const;
 const old = { "cache-control": "max-age=600", etag: '"v1"' };
@@ -13,11 +14,8 @@ const young = { "cache-control": "max-age=600", etag: '"v2"' };
 /** A world in which `/a` was stored, and then purged with these options. The shard has applied the purge. */
 async function purged(wishes: Parameters<ShardWorld["purge"]>[2], severity: "soft" | "hard" = "hard") {
   const world = new ShardWorld();
-  const first = world.send("/a");
-  (await world.only()).respond(200, old, "old");
-  await textOf(await first);
-  world.purge(URL, severity, wishes);
-  world.push();
+  await textOf(await fetchWith(world, "/a", old, "old"));
+  pushPurge(world, URL, severity, wishes);
   return world;
 }
 /** Sends a request, responds to it for the tier above, and returns the result. */
@@ -35,14 +33,6 @@ async function filled(
   await world.settle();
   return { response, text, status: statusOf(response), call };
 }
-const isStored = async (world: ShardWorld): Promise<boolean> => {
-  const response = world.send("/a");
-  await world.settle();
-  const calls = world.requests.splice(0);
-  for (const one of calls) one.fail();
-  await response;
-  return calls.length === 0;
-};
 
 test("without a settle time the old bytes are stored again", async () => {
   const world = await purged({});
@@ -126,16 +116,13 @@ test("an origin that confirms old bytes after a soft purge does not make them fr
 
 test("neither does its response to a HEAD", async () => {
   const world = await purged({ settleSeconds: 10 }, "soft");
-  const head = world.send("/a", { "cache-control": "no-cache" }, {}, "HEAD");
-  (await world.only()).respond(200, old);
-  await head;
+  await fetchWith(world, "/a", old, "", { method: "HEAD", requestHeaders: { "cache-control": "no-cache" } });
   expect((await filled(world, young, "new")).text).toBe("new");
 });
 
 test("a tag that is known only from the response counts too", async () => {
   const world = new ShardWorld();
-  world.purge({ kind: "tag", tag: "t" }, "hard", { settleSeconds: 10 });
-  world.push();
+  pushPurge(world, { kind: "tag", tag: "t" }, "hard", { settleSeconds: 10 });
   expect((await filled(world, { ...old, "cache-tag": "t" }, "old")).status).toContain("settling");
   expect(await isStored(world)).toBe(false);
 });
@@ -143,8 +130,7 @@ test("a tag that is known only from the response counts too", async () => {
 test("nothing of a large object is stored either, whole or in part", async () => {
   const world = new ShardWorld();
   const origin = new LargeOrigin(5 * MiB);
-  world.purge(URL, "hard", { settleSeconds: 10 });
-  world.push();
+  pushPurge(world, URL, "hard", { settleSeconds: 10 });
   const get = async (headers: Record<string, string>) => {
     const response = await untilDone(world, origin, world.send("/a", headers));
     return { response, bytes: await untilDone(world, origin, bodyOf(response)) };

@@ -10,21 +10,19 @@ import { addedBy, countPurged, countSpared, dryRun } from "../../../../edge/shar
 import { EdgeWorld } from "../../../fixtures/edge-world.ts";
 import { bodyOf, LargeOrigin, untilDone } from "../../../fixtures/large-origin.ts";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
+import { fetchWith, pushPurge } from "../steps.ts";
 
 const FOR_EVER = "public, max-age=31536000, immutable";
 const FILE = { "cache-control": FOR_EVER, "content-type": "text/javascript" };
 const SPARING = { keepImmutable: true } as const;
 
 async function stored(world: ShardWorld, path: string, headers: Record<string, string>, status = 200): Promise<void> {
-  const response = world.send(path);
-  (await world.only()).respond(status, headers, "text");
-  await textOf(await response);
+  await textOf(await fetchWith(world, path, headers, "text", { status }));
   await world.settle();
 }
 
 function purge(world: ShardWorld, options: { readonly keepImmutable?: true } = {}): void {
-  world.purge(EVERYTHING, "hard", options);
-  world.push();
+  pushPurge(world, EVERYTHING, "hard", options);
 }
 
 async function isHit(world: ShardWorld, path: string): Promise<boolean> {

@@ -12,6 +12,7 @@ import { covers, coversAll, type Vector } from "../../../../control-plane/purge/
 import { stampFor } from "../../../../edge/shard/purges/stamp.ts";
 import type { TierRequest } from "../../../../edge/tier/tier.ts";
 import { ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
+import { fetchWith, pushPurge } from "../steps.ts";
 
 const FRESH = { "cache-control": "max-age=600", "cache-tag": "shoes" };
 
@@ -93,11 +94,8 @@ describe("a shard that knows old purges only as a purge of everything", () => {
 
 test("an edge gets the original stamp, because it stores nothing", async () => {
   const world = new ShardWorld();
-  const first = world.send("/page");
-  (await world.only()).respond(200, FRESH, "page");
-  await first;
-  const vector = world.purge({ kind: "tag", tag: "hats" });
-  world.push();
+  await fetchWith(world, "/page", FRESH, "page");
+  const vector = pushPurge(world, { kind: "tag", tag: "hats" });
   expect((await world.send("/page", {}, { vector })).meta.seen).toEqual({});
   const shielded = await world.send("/page", {}, { vector, tier: "shield" });
   expect(shielded.meta.seen).toEqual(vector);

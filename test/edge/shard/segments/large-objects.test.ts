@@ -10,6 +10,7 @@ import { VERSION_CHECK_MILLIS } from "../../../../edge/segments/large-response.t
 import { SEGMENT_BYTES, WHOLE_BYTES } from "../../../../edge/segments/segments.ts";
 import { bodyOf, bytesOf, LargeOrigin, taken, untilDone } from "../../../fixtures/large-origin.ts";
 import { CONFIG, ShardWorld, statusOf } from "../../../fixtures/shard-world.ts";
+import { pushPurge } from "../steps.ts";
 
 const SIZE = SEGMENT_BYTES;
 const URL_A = { kind: "url", url: "http://site.test/a" } as const;
@@ -319,8 +320,7 @@ describe("an object that changes", () => {
         for (const [index, what] of steps.entries()) {
           if (what === "change") origin.version = (origin.version % 3) + 1;
           else if (what === "purge") {
-            world.purge(URL_A);
-            world.push();
+            pushPurge(world, URL_A);
           } else {
             const first = what === "read" ? 0 : (index % 4) * SIZE;
             const response = await untilDone(
@@ -350,8 +350,7 @@ describe("purges", () => {
     const { origin, get, world } = large();
     await get("bytes=0-0");
     const response = await untilDone(world, origin, world.send("/a"));
-    world.purge(URL_A);
-    world.push();
+    pushPurge(world, URL_A);
     origin.version = 2;
     const got = await untilDone(world, origin, taken(response));
     expect(versionOf(got.bytes, 0)).toBe(1);
@@ -366,8 +365,7 @@ describe("purges", () => {
     origin.respond(await world.only());
     // The origin keeps its entity tag, so only the purge says that the response is outdated.
     Object.assign(origin, { version: 2, headers: { etag: '"v1"', "x-new": "yes" } });
-    world.purge(URL_A);
-    world.push();
+    pushPurge(world, URL_A);
     const response = await untilDone(world, origin, sent);
     expect([response.headers.get("x-new"), versionOf(await bodyOf(response), SIZE)]).toEqual(["yes", 2]);
   });
@@ -390,8 +388,7 @@ describe("purges", () => {
     origin.headers = { "cache-tag": "films" };
     await get();
     origin.headers = {};
-    world.purge({ kind: "tag", tag: "films" });
-    world.push();
+    pushPurge(world, { kind: "tag", tag: "films" });
     const before = origin.requests.length;
     await get(`bytes=${SIZE}-${SIZE}`);
     expect(origin.requests.slice(before)).toEqual([`${SIZE}-${2 * SIZE - 1}`]);
@@ -400,8 +397,7 @@ describe("purges", () => {
   test("after a soft purge the head is revalidated and the segments are used again", async () => {
     const { origin, get, world } = large();
     await get();
-    world.purge(URL_A, "soft");
-    world.push();
+    pushPurge(world, URL_A, "soft");
     const sent = world.send("/a", { range: "bytes=7-9" });
     const call = await world.only();
     expect(call.request.headers.get("if-none-match")).toBe('"v1"');

@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { CONFIG, ShardWorld, statusOf } from "../../../fixtures/shard-world.ts";
+import { fetchWith } from "../steps.ts";
 
 const SEGMENT = { index: 0, total: 3_000_000, size: 1_048_576, variant: "", etag: '"a"', tags: [] };
 
@@ -11,9 +12,7 @@ test("pages of a route are stored even if the route's first request was for a se
   (await world.only()).fail();
   await segment;
 
-  const first = world.send("/page");
-  (await world.only()).respond(200, { "cache-control": "max-age=60" }, "hello");
-  await first;
+  await fetchWith(world, "/page", { "cache-control": "max-age=60" }, "hello");
   await world.settle();
   expect(statusOf(await world.send("/page"))).toMatch(/hit/);
 });

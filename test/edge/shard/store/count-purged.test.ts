@@ -4,6 +4,7 @@
 import { expect, test } from "vitest";
 import { dryRun } from "../../../../edge/shard/store/count-purged.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
+import { fetchWith, pushPurge } from "../steps.ts";
 
 const PAGE = { kind: "url", url: "http://site.test/page" } as const;
 
@@ -11,9 +12,7 @@ const PAGE = { kind: "url", url: "http://site.test/page" } as const;
 async function holdingTwo() {
   const world = new ShardWorld();
   for (const path of ["/page", "/other"]) {
-    const response = world.send(path);
-    (await world.only()).respond(200, { "cache-control": "max-age=60" }, "text");
-    await response;
+    await fetchWith(world, path, { "cache-control": "max-age=60" }, "text");
   }
   const count = () =>
     dryRun({ scopes: [PAGE] }, world.entries.of("shard:weur:0"), world.purgeState.purges, (url) => [url]);
@@ -30,7 +29,6 @@ test.each([
   ["what is only stale", "soft", 1],
 ] as const)("after the purge itself it counts %s (%s)", async (_what, severity, entries) => {
   const { world, count } = await holdingTwo();
-  world.purge(PAGE, severity);
-  world.push();
+  pushPurge(world, PAGE, severity);
   expect(count().entries).toBe(entries);
 });

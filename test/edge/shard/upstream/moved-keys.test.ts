@@ -10,6 +10,7 @@ import { SEGMENT_BYTES } from "../../../../edge/segments/segments.ts";
 import type { ShardReply, TierRequest, TierResponse } from "../../../../edge/tier/tier.ts";
 import type { RequestContext } from "../../../../edge/tier/wire.ts";
 import { CONFIG, ShardWorld, statusOf, streamed, textOf } from "../../../fixtures/shard-world.ts";
+import { fetchWith } from "../steps.ts";
 
 const PAGE = { "cache-control": "max-age=600, stale-while-revalidate=600", "cache-tag": "news", etag: '"1"' };
 const MOVED: RegionRing = { weights: [0, 1], before: [1], shards: 2, isChanging: true };
@@ -43,9 +44,7 @@ class Region {
 
   /** Stores a page in the first shard, which then loses all its keys. */
   async moveWith(path: string, headers: Record<string, string> = PAGE): Promise<void> {
-    const first = this.shards[0].send(path);
-    (await this.shards[0].only()).respond(200, headers, "page");
-    await textOf(await first);
+    await textOf(await fetchWith(this.shards[0], path, headers, "page"));
     await this.shards[0].settle();
     this.ring = MOVED;
   }
@@ -163,9 +162,7 @@ test("the segments of a large object move like objects", async () => {
   const headers = { ...PAGE, "content-range": `bytes 0-${size - 1}/${3 * size}` };
   const bytes = "s".repeat(size);
   const context = { segment: { ...set, index: 0 } };
-  const first = region.shards[0].send("/film", {}, context);
-  (await region.shards[0].only()).respond(206, headers, bytes);
-  await textOf(await first);
+  await textOf(await fetchWith(region.shards[0], "/film", headers, bytes, { context, status: 206 }));
   await region.shards[0].settle();
   region.ring = MOVED;
 
