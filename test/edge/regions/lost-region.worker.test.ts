@@ -14,6 +14,7 @@ import { isAlive, reach } from "../../../edge/upstream/reach.worker.ts";
 import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 import { VirtualTime } from "../../sim/scheduler.ts";
+import { shardHit } from "../tier/messages.ts";
 
 const { config } = new ShardWorld({ ...CONFIG, regions: { weur: {}, eeur: {}, enam: {} } });
 const USUAL = 20;
@@ -40,10 +41,7 @@ class BusyIsolate {
       const reached = await reach(() => this.#node(region), call);
       if (reached.kind === "unreachable") return { kind: "lost" };
       if (reached.kind !== "response") return { kind: "late" };
-      const answered = { outcome: "hit", by: "shard" } as const;
-      const meta = { v: 1, answered, cacheStatus: [], timings: { shard: millis(0) } } as const;
-      const response = { kind: "response", status: 200, headers: new HeadersList(), body: { kind: "none" } } as const;
-      return { kind: "response", response: { ...response, meta, timings: {}, requestAt, responseAt: this.#now() } };
+      return shardHit({ requestAt, responseAt: this.#now() }, { timings: { shard: millis(0) } });
     },
   };
 

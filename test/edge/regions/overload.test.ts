@@ -11,6 +11,7 @@ import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
 import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
+import { shardHit } from "../tier/messages.ts";
 
 const REGIONS = ["weur", "eeur", "enam"] as const satisfies readonly RegionId[];
 /** Requests a second that a region can serve, and how many it queues before it refuses further ones. */
@@ -30,10 +31,7 @@ async function refusedAt(load: Readonly<Record<(typeof REGIONS)[number], number>
       const before = queued.get(region) ?? 0;
       if (before >= QUEUE) return { kind: "overloaded" };
       queued.set(region, before + 1);
-      const answered = { outcome: "hit", by: "shard" } as const;
-      const meta = { v: 1, answered, cacheStatus: [], timings: {} } as const;
-      const response = { kind: "response", status: 200, headers: new HeadersList(), body: { kind: "none" } } as const;
-      return { kind: "response", response: { ...response, meta, timings: {}, requestAt: now, responseAt: now } };
+      return shardHit({ requestAt: now, responseAt: now });
     },
   };
   const edges = REGIONS.map((region) => ({ region, isolate: new EdgeIsolate(() => now), sent: 0, refused: 0 }));

@@ -19,6 +19,7 @@ import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
 import { ShieldClient } from "../../../edge/shard/upstream/shield-client.ts";
 import type { CallResult, UpstreamResponse } from "../../../edge/tier/tier.ts";
 import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
+import { shardHit } from "../tier/messages.ts";
 
 const STATES = ["live", "slow", "lost", "full-disk", "overloaded", "breaks-off", "other-release"] as const;
 type State = (typeof STATES)[number];
@@ -125,12 +126,8 @@ function replyOf(
 ): CallResult<UpstreamResponse> {
   switch (state) {
     case "live":
-    case "slow": {
-      const answered = { outcome: "hit", by: "shard" } as const;
-      const meta = { v: 1, answered, cacheStatus: [], timings: {} } as const;
-      const response = { kind: "response", status: 200, headers: new HeadersList(), body: { kind: "none" } } as const;
-      return { kind: "response", response: { ...response, ...times, meta, timings: {} } };
-    }
+    case "slow":
+      return shardHit(times);
     case "lost":
       return { kind: "lost" };
     case "full-disk":

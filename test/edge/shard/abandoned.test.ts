@@ -7,27 +7,17 @@ import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { ABANDONED_AFTER_MILLIS } from "../../../edge/shard/fetch/flights.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
 import { ShardWorld, textOf } from "../../fixtures/shard-world.ts";
+import { contextWith } from "../tier/messages.ts";
 
 const FRESH = { "cache-control": "max-age=60" };
 
 function send(world: ShardWorld, path: string, { method = "GET", cookie = "" } = {}) {
   const gone = new Cancellation();
   const passes = method !== "GET" && method !== "HEAD";
-  const client = { scheme: "http", host: "site.test" } as const;
-  const context = {
-    v: 1,
-    tier: "shard",
-    url: `http://site.test${path}`,
-    route: "pages",
-    passes,
-    ring: "test",
-  } as const;
-  const rest = { vector: {}, client, requestId: "0".repeat(32), budgetMillis: millis(10_000), visited: [] };
+  const url = `http://site.test${path}`;
+  const context = contextWith({ url, passes, ring: "test", requestId: "0".repeat(32), budgetMillis: millis(10_000) });
   const headers = HeadersList.from(cookie === "" ? [] : [["cookie", cookie]]);
-  const response = world.shard.handle(
-    { method, headers, context: { ...context, ...rest } },
-    gone,
-  ) as Promise<TierResponse>;
+  const response = world.shard.handle({ method, headers, context }, gone) as Promise<TierResponse>;
   return { gone, response };
 }
 

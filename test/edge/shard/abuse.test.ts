@@ -5,6 +5,7 @@ import { describe, expect, test } from "vitest";
 import { KiB } from "../../../config/runtime/units.ts";
 import { flightMemory } from "../../../edge/body/flight-memory.ts";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";
+import { metaOf } from "../tier/messages.ts";
 import { fetchWith, pushPurge } from "./steps.ts";
 
 const FRESH = { "cache-control": "max-age=60" };
@@ -149,13 +150,7 @@ describe("one client's own request", () => {
     const response = world.send("/a", COOKIE);
     const first = await world.only();
     pushPurge(world, { kind: "tag", tag: "t" });
-    const meta = {
-      v: 1,
-      answered: { outcome: "hit", by: "shield" },
-      cacheStatus: [],
-      seen: {},
-      timings: {},
-    } as const;
+    const meta = metaOf({ outcome: "hit", by: "shield" }, { seen: {} });
     first.respond(200, { ...FRESH, "cache-tag": "t" }, "purged", { meta });
     const next = await world.only();
     next.respond(200, { ...FRESH, "cache-tag": "t" }, "new", { meta: { ...meta, seen: next.request.vector } });
@@ -172,13 +167,7 @@ describe("validators", () => {
     const response = world.send("/a");
     const confirming = await world.only();
     pushPurge(world, { kind: "url", url: "http://site.test/a" });
-    const meta = {
-      v: 1,
-      answered: { outcome: "miss", by: "origin" },
-      cacheStatus: [],
-      seen: world.purgeState.vector,
-      timings: {},
-    } as const;
+    const meta = metaOf({ outcome: "miss", by: "origin" }, { seen: world.purgeState.vector });
     confirming.respond(304, { ...FRESH, etag: '"same"' }, "", { meta });
     const again = await world.only();
     expect(again.request.headers.has("if-none-match")).toBe(false);

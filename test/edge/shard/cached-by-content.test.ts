@@ -8,8 +8,9 @@ import type { OtherShards } from "../../../edge/hashing/own-ring.ts";
 import { OwnRing } from "../../../edge/hashing/own-ring.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
 import type { TierResponse } from "../../../edge/tier/tier.ts";
-import type { KeyedContent, RequestContext } from "../../../edge/tier/wire.ts";
+import type { KeyedContent } from "../../../edge/tier/wire.ts";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";
+import { contextWith } from "../tier/messages.ts";
 
 const PAGE = { "cache-control": "max-age=60, stale-while-revalidate=600", etag: '"1"' };
 
@@ -17,12 +18,13 @@ const PAGE = { "cache-control": "max-age=60, stale-while-revalidate=600", etag: 
 function post(world: ShardWorld, text: string, cancelled?: AbortSignal): Promise<TierResponse> {
   const content = new TextEncoder().encode(text);
   const keyed: KeyedContent = { method: "POST", digest: text.slice(0, 64), length: content.byteLength };
-  const context: RequestContext = {
-    ...{ v: 1, tier: "shard", url: "http://site.test/search", route: "pages", passes: false, ring: "test", vector: {} },
-    ...{ client: { scheme: "http", host: "site.test" }, requestId: "0".repeat(32), visited: [] },
+  const context = contextWith({
+    url: "http://site.test/search",
+    ring: "test",
+    requestId: "0".repeat(32),
     budgetMillis: millis(10_000),
     content: keyed,
-  };
+  });
   return world.shard.handle(
     { method: "GET", headers: new HeadersList(), context, content },
     cancelled,

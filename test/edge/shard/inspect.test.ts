@@ -1,7 +1,6 @@
 // What a shard reports as stored, and that looking changes nothing.
 
 import { describe, expect, test } from "vitest";
-import { millis } from "../../../config/runtime/units.ts";
 import type { Scope } from "../../../control-plane/purge/event.ts";
 import { identityHeaders } from "../../../edge/http/compression.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
@@ -9,6 +8,7 @@ import { EDGE_LIMITS } from "../../../edge/limits.ts";
 import { WHOLE_BYTES } from "../../../edge/segments/segments.ts";
 import type { Inspection } from "../../../edge/shard/inspect.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
+import { contextWith } from "../tier/messages.ts";
 import { fetchWith, pushPurge } from "./steps.ts";
 
 const FRESH = { "cache-control": "max-age=600", "cache-tag": "news" };
@@ -18,19 +18,7 @@ async function stored(world: ShardWorld, path: string, headers = {}, requestHead
 }
 
 async function inspected(world: ShardWorld, path: string, headers: Record<string, string> = {}): Promise<Inspection> {
-  const context = {
-    v: 1,
-    tier: "shard",
-    url: `http://site.test${path}`,
-    route: "pages",
-    passes: false,
-    ring: "",
-    vector: {},
-    client: { scheme: "http", host: "site.test" },
-    requestId: "r",
-    budgetMillis: millis(1_000),
-    visited: [],
-  } as const;
+  const context = contextWith({ url: `http://site.test${path}` });
   const found = await world.shard.inspect({
     method: "GET",
     headers: HeadersList.from(Object.entries(headers)),

@@ -2,7 +2,6 @@
 
 import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { millis } from "../../../config/runtime/units.ts";
 import type { Scope, Severity } from "../../../control-plane/purge/event.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
@@ -14,6 +13,8 @@ import { Predictor } from "../../../edge/sharing/predictor.ts";
 import type { Entry } from "../../../edge/store/entry.ts";
 import type { UpstreamResponse } from "../../../edge/tier/tier.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
+import { storedWith } from "../http/exchange.ts";
+import { contextWith } from "../tier/messages.ts";
 
 const SHARD = "shard:weur:0";
 const URL_A = "http://site.test/a";
@@ -28,19 +29,7 @@ function begin() {
     now: () => world.now,
   });
   const requestFor = (headers: Record<string, string> = {}, over: Partial<ShardRequest> = {}): ShardRequest => {
-    const context = {
-      v: 1,
-      tier: "shard",
-      url: URL_A,
-      route: "pages",
-      passes: false,
-      ring: "",
-      vector: {},
-      client: { scheme: "http", host: "site.test" },
-      requestId: "r",
-      budgetMillis: millis(1_000),
-      visited: [],
-    } as const;
+    const context = contextWith({ url: URL_A });
     const request = { method: "GET", headers: HeadersList.from(Object.entries(headers)), context };
     const route = config.routes.find(({ name }) => name === "pages") ?? expect.unreachable();
     const leaseState = { kind: "leased" } as const;
@@ -48,18 +37,7 @@ function begin() {
   };
   const entry = (): Entry => ({
     kind: "entry",
-    response: {
-      status: 200,
-      headers: new HeadersList(),
-      freshness: {
-        bornAt: world.now,
-        freshFor: millis(60_000),
-        staleWhileRevalidateFor: millis(0),
-        staleIfErrorFor: millis(0),
-        mustRevalidate: false,
-        alwaysRevalidate: false,
-      },
-    },
+    response: storedWith({}, { bornAt: world.now }),
     body: new Uint8Array(1),
     seen: purgeState.vector,
     target: purgeTarget(URL_A, ["news"]),

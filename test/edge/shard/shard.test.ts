@@ -4,6 +4,7 @@
 import { describe, expect, test } from "vitest";
 import { EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../fixtures/shard-world.ts";
+import { metaOf } from "../tier/messages.ts";
 import { fetchWith, pushPurge } from "./steps.ts";
 
 const FRESH = { "cache-control": "max-age=60" };
@@ -294,13 +295,7 @@ describe("purges", () => {
     const request = world.send("/a");
     const first = await world.only();
     expect(first.request.vector).toEqual(vector);
-    const meta = {
-      v: 1,
-      answered: { outcome: "hit", by: "shield" },
-      cacheStatus: [],
-      seen: EMPTY_VECTOR,
-      timings: {},
-    } as const;
+    const meta = metaOf({ outcome: "hit", by: "shield" }, { seen: EMPTY_VECTOR });
     first.respond(200, FRESH, "old", { meta });
     (await world.only()).respond(200, FRESH, "new", { meta: { ...meta, seen: vector } });
     expect(await textOf(await request)).toBe("new");

@@ -7,6 +7,7 @@ import { TRACED_CHARACTERS, TRACED_HITS, TracedResponses } from "../../../edge/s
 import type { TierRequest, TierResponse } from "../../../edge/tier/tier.ts";
 import type { Answered, RequestContext } from "../../../edge/tier/wire.ts";
 import { outcomesOf } from "../observe/recorded.ts";
+import { contextWith } from "../tier/messages.ts";
 
 const NOW = epochMillis(1_800_000_000_000);
 
@@ -16,20 +17,8 @@ function record(
   outcome: Answered["outcome"],
   over: Partial<RequestContext> = {},
 ) {
-  const context: RequestContext = {
-    v: 1,
-    tier: "shard",
-    url: "http://site.test/a",
-    route: "pages",
-    passes: false,
-    ring: "",
-    vector: {},
-    client: { scheme: "http", host: "site.test", address: "203.0.113.7" },
-    requestId,
-    budgetMillis: millis(1_000),
-    visited: [],
-    ...over,
-  };
+  const client = { scheme: "http", host: "site.test", address: "203.0.113.7" } as const;
+  const context = contextWith({ client, requestId, ...over });
   const request: TierRequest = { method: "GET", headers: HeadersList.from([["cookie", "secret"]]), context };
   const member = outcome === "hit" ? "meridian-shard;hit;ttl=9" : "meridian-shard;fwd=uri-miss;detail=private";
   const response: TierResponse = {

@@ -9,6 +9,7 @@ import type { UpstreamRequest } from "../../../edge/tier/tier.ts";
 import { fetchFromOrigin } from "../../../edge/upstream/fetch-from-origin.worker.ts";
 import { originFailure } from "../../../origin/failure.ts";
 import type { WorkerOriginClient } from "../../../origin/transport/fetch.worker.ts";
+import { contextWith } from "../tier/messages.ts";
 
 const URL_A = "http://site.test/a";
 const REQUEST: UpstreamRequest = {
@@ -16,10 +17,7 @@ const REQUEST: UpstreamRequest = {
   headers: new HeadersList(),
   keyed: { url: URL_A, key: "k", forwardPath: "/a" },
   vector: {},
-  context: {
-    ...{ v: 1, tier: "shard", url: URL_A, route: "all", passes: false, ring: "", vector: {}, visited: [] },
-    ...{ client: { scheme: "http", host: "site.test" }, requestId: "r", budgetMillis: millis(10_000) },
-  },
+  context: contextWith({ url: URL_A, route: "all", budgetMillis: millis(10_000) }),
 };
 
 /** The response of a site whose origin `a` is down and whose backup `b` is up or not, and the counted failovers. */

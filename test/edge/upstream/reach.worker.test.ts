@@ -3,7 +3,7 @@
 
 import { describe, expect, test } from "vitest";
 import { after } from "../../../config/runtime/time/timers.worker.ts";
-import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
+import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { admit } from "../../../edge/request/admit.ts";
@@ -13,6 +13,7 @@ import type { CallResult, ShardReply, UpstreamRequest, UpstreamResponse } from "
 import { isAlive, reach } from "../../../edge/upstream/reach.worker.ts";
 import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG } from "../../fixtures/shard-world.ts";
+import { contextWith } from "../tier/messages.ts";
 
 const checked = validate({ ...CONFIG, regions: { weur: {}, enam: {}, apac: {} } });
 if (checked.kind === "invalid") throw new Error("the test's configuration is invalid");
@@ -283,19 +284,7 @@ describe("a request that must not arrive twice", () => {
     vector: {},
     keyed: { key: "pages http://site.test/a", url: "http://site.test/a", forwardPath: "/a" },
     ...(upload === undefined ? {} : { upload }),
-    context: {
-      v: 1,
-      tier: "shard",
-      url: "http://site.test/a",
-      route: "pages",
-      passes: true,
-      ring: "",
-      vector: {},
-      client: { scheme: "http", host: "site.test" },
-      requestId: "",
-      budgetMillis: millis(1_000),
-      visited: [],
-    },
+    context: contextWith({ passes: true, requestId: "" }),
   });
   const below = (replies: ShardReply[], dead = 0) => {
     const called: string[] = [];

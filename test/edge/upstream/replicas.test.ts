@@ -19,6 +19,7 @@ import { edgeReader } from "../../../edge/upstream/edge-reader.ts";
 import { fetchFromNearest, isOtherFile, type Reader } from "../../../edge/upstream/replicas.ts";
 import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
 import { ShardWorld } from "../../fixtures/shard-world.ts";
+import { contextWith } from "../tier/messages.ts";
 
 const URL_A = "http://site.test/a";
 const PUBLIC = { "cache-control": "public, max-age=600", "surrogate-key": "news" };
@@ -43,11 +44,7 @@ const requestWith = (more: Partial<UpstreamRequest> = {}, context: Partial<Reque
   headers: new HeadersList(),
   keyed: { url: URL_A, key: "k", forwardPath: "/a" },
   vector: {},
-  context: {
-    ...{ v: 1, tier: "shard", url: URL_A, route: "all", passes: false, ring: "", vector: {}, visited: [] },
-    ...{ client: { scheme: "http", host: "site.test" }, requestId: "r", budgetMillis: millis(10_000) },
-    ...context,
-  },
+  context: contextWith({ url: URL_A, route: "all", budgetMillis: millis(10_000), ...context }),
   ...more,
 });
 

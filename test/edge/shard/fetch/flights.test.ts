@@ -14,6 +14,7 @@ import { FillAllowance } from "../../../../edge/sharing/fill-allowance.ts";
 import { Predictor } from "../../../../edge/sharing/predictor.ts";
 import { navigationHeaders } from "../../../fixtures/browser-headers.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
+import { contextWith } from "../../tier/messages.ts";
 import { pushPurge } from "../steps.ts";
 
 const TIMEOUT = millis(10_000);
@@ -37,19 +38,7 @@ function begin() {
   };
   const flights = new Flights(ports, new ReuseCheck(ports));
   const requestFor = (path: string, headers: Record<string, string> = {}): ShardRequest => {
-    const context = {
-      v: 1,
-      tier: "shard",
-      url: `http://site.test${path}`,
-      route: "pages",
-      passes: false,
-      ring: "",
-      vector: {},
-      client: { scheme: "http", host: "site.test" },
-      requestId: "0".repeat(32),
-      budgetMillis: TIMEOUT,
-      visited: [],
-    } as const;
+    const context = contextWith({ url: `http://site.test${path}`, requestId: "0".repeat(32), budgetMillis: TIMEOUT });
     const request = { method: "GET", headers: HeadersList.from(Object.entries(headers)), context };
     const route = world.config.routes.find(({ name }) => name === "pages") ?? expect.unreachable();
     return shardRequestOf(world.config, { request, route, leaseState: { kind: "leased" }, arrivedAt: world.now });

@@ -5,18 +5,12 @@ import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import { millis } from "../../../../config/runtime/units.ts";
 import { SHARD_LIMITS } from "../../../../edge/limits.ts";
-import type { ResponseMeta } from "../../../../edge/tier/wire.ts";
 import { CONFIG, ShardWorld, statusOf, textOf } from "../../../fixtures/shard-world.ts";
+import { metaOf } from "../../tier/messages.ts";
 import { fetchWith } from "../steps.ts";
 
 const ROUTE = { name: "pages", origin: "shop", whenCutOff: "serve" } as const;
-const SHIELDED: ResponseMeta = {
-  v: 1,
-  answered: { outcome: "hit", by: "shield" },
-  cacheStatus: ["meridian-shield;hit"],
-  seen: {},
-  timings: {},
-};
+const SHIELDED = metaOf({ outcome: "hit", by: "shield" }, { cacheStatus: ["meridian-shield;hit"], seen: {} });
 
 /** A shard that holds a page and can no longer reach its hub. */
 async function cutOff(cacheControl: string, headers: Record<string, string> = {}) {

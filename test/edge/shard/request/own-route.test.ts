@@ -1,10 +1,10 @@
 // Requests from nodes of another release, whose configuration has other routes.
 
 import { expect, test } from "vitest";
-import { millis } from "../../../../config/runtime/units.ts";
 import { validate } from "../../../../config/schema/validate.ts";
 import { HeadersList } from "../../../../edge/http/headers-list.ts";
 import { underOwnRoute } from "../../../../edge/shard/request/own-route.ts";
+import { contextWith } from "../../tier/messages.ts";
 
 const shop = { origin: "shop" };
 const checked = validate({
@@ -22,20 +22,7 @@ const routeOf = (route: string, url: string, origin = "shop"): string | undefine
   underOwnRoute(config, {
     method: "GET",
     headers: new HeadersList(),
-    context: {
-      v: 1,
-      tier: "shard",
-      url,
-      route,
-      origin,
-      passes: false,
-      ring: "",
-      vector: {},
-      client: { scheme: "http", host: "site.test" },
-      requestId: "",
-      budgetMillis: millis(1_000),
-      visited: [],
-    },
+    context: contextWith({ url, route, origin, requestId: "" }),
   })?.context.route;
 
 test.each([
