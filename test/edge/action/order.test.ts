@@ -13,6 +13,7 @@ import { RateTable } from "../../../edge/action/rate-limit.ts";
 import { actionsOf, type RouteActions } from "../../../edge/action/route-actions.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
 import type { Admitted } from "../../../edge/request/admit.ts";
+import { normalUrl } from "../request/arrival.ts";
 
 const SECRETS: Readonly<Record<string, string>> = { URL_KEY_1: "one", URL_KEY_2: "two" };
 const ALL = {
@@ -42,12 +43,10 @@ interface Visit {
 function world(actions: object, guardedBy?: readonly Route[], route = routeOf(actions)) {
   const rates = new RateTable();
   return async ({ path = "/a", method = "GET", country = "DE", headers = [], host = "h.example" }: Visit = {}) => {
-    const normal = normalizeUrl(`https://h.example${path}`);
-    if (normal.kind === "invalid") throw new Error(normal.detail);
     const admitted: Admitted = {
       kind: "admitted",
       config: configSchema.parse({ origins: {}, regions: { weur: {} }, routes: [route] }),
-      url: normal.url,
+      url: normalUrl(`https://h.example${path}`),
       written: writtenTarget(`https://h.example${path}`),
       host: "h.example",
       route,

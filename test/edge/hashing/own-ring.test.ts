@@ -1,19 +1,17 @@
 // What a shard and an edge know of a region's ring.
 
 import { describe, expect, test } from "vitest";
-import { validate } from "../../../config/schema/validate.ts";
 import type { RegionRing } from "../../../control-plane/purge/wire.ts";
 import { KnownRings } from "../../../edge/hashing/known-rings.ts";
 import { OwnRing } from "../../../edge/hashing/own-ring.ts";
 import { buildRing } from "../../../edge/hashing/ring.ts";
+import { validConfig } from "../request/arrival.ts";
 
-const checked = validate({
+const config = validConfig({
   origins: { shop: { url: "http://origin.test" } },
   regions: { weur: { shards: 2 } },
   routes: [{ name: "pages", origin: "shop" }],
 });
-if (checked.kind === "invalid") throw new Error(JSON.stringify(checked.errors));
-const { config } = checked;
 
 const [two, four] = [buildRing("weur", [1, 1]), buildRing("weur", [1, 1, 1, 1])];
 /** A key that moves from shard 1 to a new one. */

@@ -5,29 +5,19 @@ import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
-import { type Admitted, type AdmittedRequest, type Arrival, admit } from "../../../edge/request/admit.ts";
+import type { Admitted, AdmittedRequest, Arrival } from "../../../edge/request/admit.ts";
 import { TRIP_MEASURED_MILLIS } from "../../../edge/route/round-trips.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { CallResult, UpstreamResponse } from "../../../edge/tier/tier.ts";
 import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
+import { admittedOf } from "../request/arrival.ts";
 
 describe("round trips in production", () => {
   const { config } = new ShardWorld({ ...CONFIG, regions: { weur: {}, eeur: {}, enam: {} } });
   const fromParis = (overrides: Partial<Arrival> = {}): Admitted => {
-    const admitted = admit({
-      method: "GET",
-      url: "https://shop.example/a",
-      headers: new HeadersList(),
-      cf: { country: "FR", colo: "CDG" },
-      assertedAddress: undefined,
-      local: false,
-      region: undefined,
-      recordOf: () => undefined,
-      config,
-      ...overrides,
-    });
-    return admitted.kind === "admitted" ? admitted : expect.unreachable(admitted.detail);
+    const place = { cf: { country: "FR", colo: "CDG" }, local: false, region: undefined };
+    return admittedOf(config, "https://shop.example/a", { ...place, ...overrides });
   };
 
   /**

@@ -6,7 +6,6 @@ import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import type { After } from "../../../config/runtime/time/timers.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
-import { admit } from "../../../edge/request/admit.ts";
 import { VERY_SLOW_FOR_MILLIS } from "../../../edge/route/region-health.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
@@ -14,6 +13,7 @@ import { isAlive, reach } from "../../../edge/upstream/reach.worker.ts";
 import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
 import { VirtualTime } from "../../sim/scheduler.ts";
+import { admittedOf } from "../request/arrival.ts";
 import { shardHit } from "../tier/messages.ts";
 
 const { config } = new ShardWorld({ ...CONFIG, regions: { weur: {}, eeur: {}, enam: {} } });
@@ -67,16 +67,7 @@ class BusyIsolate {
 
   async #visit(): Promise<void> {
     const headers = new HeadersList();
-    const arrival = {
-      method: "GET",
-      url: "https://shop.example/a",
-      headers,
-      config,
-      region: "weur",
-      local: true,
-    } as const;
-    const admitted = admit({ ...arrival, cf: undefined, assertedAddress: undefined, recordOf: () => undefined });
-    if (admitted.kind === "refused") throw new Error(admitted.detail);
+    const admitted = admittedOf(config, "https://shop.example/a", { headers });
     const sentAt = this.time.now;
     const serving = { admitted, method: "GET", headers, requestId: "r", arrivedAt: this.#now() };
     const reply = await fetchFromRegions(this.#edge, serving, this.#ports);

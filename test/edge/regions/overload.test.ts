@@ -6,11 +6,11 @@ import { expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
-import { admit } from "../../../edge/request/admit.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
 import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
 import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG, ShardWorld } from "../../fixtures/shard-world.ts";
+import { admittedOf } from "../request/arrival.ts";
 import { shardHit } from "../tier/messages.ts";
 
 const REGIONS = ["weur", "eeur", "enam"] as const satisfies readonly RegionId[];
@@ -41,16 +41,7 @@ async function refusedAt(load: Readonly<Record<(typeof REGIONS)[number], number>
     for (const [region, count] of queued) queued.set(region, Math.max(0, count - CAPACITY / 100));
     for (const edge of edges) {
       for (; edge.sent < (load[edge.region] * CAPACITY * tick) / 100; edge.sent += 1) {
-        const arrival = {
-          url: "https://shop.example/a",
-          headers,
-          config,
-          region: edge.region,
-          local: true,
-          cf: undefined,
-        };
-        const admitted = admit({ ...arrival, method: "GET", assertedAddress: undefined, recordOf: () => undefined });
-        if (admitted.kind === "refused") throw new Error(admitted.detail);
+        const admitted = admittedOf(config, "https://shop.example/a", { headers, region: edge.region });
         const serving = { admitted, method: "GET", headers, requestId: "r", arrivedAt: now };
         if ((await fetchFromRegions(edge.isolate, serving, ports)).kind === "refused") edge.refused += 1;
       }

@@ -8,9 +8,7 @@ import { CONTINENTS } from "../../../config/runtime/geo/continents.ts";
 import { countryCodes } from "../../../config/runtime/geo/country-places.ts";
 import { REGION_IDS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { type EpochMillis, epochMillis, millis } from "../../../config/runtime/units.ts";
-import { validate } from "../../../config/schema/validate.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
-import { admit } from "../../../edge/request/admit.ts";
 import { cacheKey } from "../../../edge/request/cache-key.ts";
 import { contextOf } from "../../../edge/request/context.ts";
 import { RegionHealth } from "../../../edge/route/region-health.ts";
@@ -19,6 +17,7 @@ import type { EdgePorts } from "../../../edge/serve/edge-ports.ts";
 import { ShieldClient } from "../../../edge/shard/upstream/shield-client.ts";
 import type { CallResult, UpstreamResponse } from "../../../edge/tier/tier.ts";
 import { edgePorts, serveAt } from "../../fixtures/edge-ports.ts";
+import { admittedOf, validConfig } from "../request/arrival.ts";
 import { shardHit } from "../tier/messages.ts";
 
 const STATES = ["live", "slow", "lost", "full-disk", "overloaded", "breaks-off", "other-release"] as const;
@@ -51,13 +50,11 @@ const history = fc
 test("a request reaches no region outside its route's residency, and gets a 503 if all others are unavailable", async () => {
   await fc.assert(
     fc.property(history, async ({ configured, steps, residency, preferred, shield }) => {
-      const checked = validate({
+      const config = validConfig({
         origins: { shop: { url: "http://origin.test", shield } },
         regions: Object.fromEntries(configured.map((region) => [region, {}])),
         routes: [{ name: "bound", origin: "shop", residency, prefer: { [preferred]: residency.slice(0, 1) } }],
       });
-      if (checked.kind === "invalid") throw new Error(JSON.stringify(checked.errors));
-      const { config } = checked;
       let now: EpochMillis = epochMillis(1_000_000);
       const health = new RegionHealth();
       const edge = new EdgeIsolate(() => now, { health });
@@ -81,9 +78,7 @@ test("a request reaches no region outside its route's residency, and gets a 503 
         };
         const headers = HeadersList.from([["meridian-from", from]]);
         const arrival = { method, url: "http://shop.test/a", headers, config, local: true, region: configured[0] };
-        const place = { cf: undefined, assertedAddress: undefined, recordOf: () => undefined };
-        const admitted = admit({ ...arrival, ...place });
-        if (admitted.kind === "refused") throw new Error(admitted.detail);
+        const admitted = admittedOf(config, arrival.url, arrival);
         const serving = { admitted, method, headers, requestId: "r", arrivedAt: now };
         const open = edge.regions.choicesFor(admitted).map(({ region }) => region);
         const ports = edgePorts(config, configured[0] ?? expect.unreachable(), {

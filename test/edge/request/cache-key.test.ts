@@ -3,7 +3,6 @@
 
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { normalizeUrl } from "../../../config/runtime/url/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { probesOf, purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { parsePrefixScope } from "../../../control-plane/purge/scope.ts";
@@ -12,6 +11,7 @@ import { headersOfVariant, variantKey } from "../../../edge/http/vary.ts";
 import { cacheKey, canonicalUrls, wholeTarget } from "../../../edge/request/cache-key.ts";
 import { matchRoute } from "../../../edge/route/match-route.ts";
 import type { KeyedContent } from "../../../edge/tier/wire.ts";
+import { normalUrl } from "./arrival.ts";
 
 const route = (rules: object = {}): Route => routeSchema.parse({ name: "pages", origin: "shop", ...rules });
 const keyed = (key: object): Route => route({ key });
@@ -247,9 +247,8 @@ describe("a purge of a URL", () => {
       [one, other],
       [other, one],
     ] as const) {
-      const normal = normalizeUrl(`https://h.example${requestedPath}`);
-      if (normal.kind === "invalid") throw new Error(normal.detail);
-      const target = purgeTarget(key(normal.url, route()).url, []);
+      const normal = normalUrl(`https://h.example${requestedPath}`);
+      const target = purgeTarget(key(normal, route()).url, []);
       expect(purged(`https://h.example${named}`)).toContain(target.url);
       const prefix = parsePrefixScope(`https://h.example${named.split("?")[0]}`);
       if (prefix.kind === "invalid") throw new Error(prefix.detail);
@@ -280,9 +279,8 @@ describe("a purge of a URL", () => {
             .join("");
         const write = (parts: typeof query, normalize: (part: string) => string) =>
           `https://h.example/${normalize(path)}?${parts.map(([name, value]) => `${normalize(name)}=${normalize(value)}`).join("&")}`;
-        const normal = normalizeUrl(write(query, (part) => part));
-        if (normal.kind === "invalid") throw new Error(normal.detail);
-        const { host, pathname } = new URL(normal.url);
+        const normal = normalUrl(write(query, (part) => part));
+        const { host, pathname } = new URL(normal);
         const rule = matchRoute(routes, { host, path: pathname, method: "GET" }) as Route;
         const shuffled = query
           .map((part) => [choices.next().value, part] as const)
@@ -291,7 +289,7 @@ describe("a purge of a URL", () => {
           shuffled.map(([, part]) => part),
           respelt,
         );
-        expect([named, purged(named)]).toEqual([named, expect.arrayContaining([key(normal.url, rule).url])]);
+        expect([named, purged(named)]).toEqual([named, expect.arrayContaining([key(normal, rule).url])]);
       }),
       { numRuns: 3000 },
     );
@@ -305,10 +303,9 @@ describe("a purge of a URL", () => {
     await fc.assert(
       fc.property(url, fc.constantFrom("http:", "https:"), ([path, query], scheme) => {
         const requestedUrl = `//h.example${path}?${query.join("&")}`;
-        const normal = normalizeUrl(scheme + requestedUrl);
-        if (normal.kind === "invalid") throw new Error(normal.detail);
+        const normal = normalUrl(scheme + requestedUrl);
         const rule = path === "/a.jpg" ? routes[0] : routes[3];
-        const stored = key(normal.url, rule as Route).url;
+        const stored = key(normal, rule as Route).url;
         expect(purged(requestedUrl)).toContain(stored);
         expect(purged(scheme + requestedUrl)).toContain(stored);
       }),

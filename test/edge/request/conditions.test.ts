@@ -6,9 +6,9 @@ import { conditionsSchema } from "../../../config/schema/conditions.ts";
 import type { ConfigInput } from "../../../config/schema/schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
-import { admit } from "../../../edge/request/admit.ts";
 import { cacheKey, canonicalUrls } from "../../../edge/request/cache-key.ts";
 import { meets } from "../../../edge/request/conditions.ts";
+import { admittedOf, validConfig } from "./arrival.ts";
 
 const PHONE = "Mozilla/5.0 (iPhone) Mobile";
 const holds = (conditions: object, headers: Record<string, string>, country?: string): boolean =>
@@ -75,30 +75,16 @@ describe("a share of the visitors", () => {
   });
 });
 
-const configured = (...routes: object[]) => {
-  const checked = validate({
+const configured = (...routes: object[]) =>
+  validConfig({
     origins: { shop: { url: "http://shop.test" } },
     regions: { weur: {} },
     routes: [...routes, { name: "all" }].map((route) => ({ origin: "shop", ...route })),
-  } as unknown as ConfigInput);
-  if (checked.kind === "invalid") throw new Error(JSON.stringify(checked));
-  return checked.config;
-};
+  });
 
 const requestFor = (config: ReturnType<typeof configured>, path: string, headers: Record<string, string>) => {
   const given = HeadersList.from(Object.entries(headers));
-  const admitted = admit({
-    method: "GET",
-    url: `http://h.example${path}`,
-    headers: given,
-    cf: undefined,
-    assertedAddress: undefined,
-    local: true,
-    region: "weur",
-    recordOf: () => undefined,
-    config,
-  });
-  if (admitted.kind === "refused") throw new Error(admitted.code);
+  const admitted = admittedOf(config, `http://h.example${path}`, { headers: given });
   return { admitted, route: admitted.route.name, ...cacheKey({ url: admitted.url, headers: given }, admitted.route) };
 };
 

@@ -2,9 +2,9 @@
 
 import { describe, expect, test } from "vitest";
 import type { Origin, Route } from "../../../config/schema/schema.ts";
-import { validate } from "../../../config/schema/validate.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { type NamedRequest, nameForClient, nameSite, presentAsSameOrigin } from "../../../edge/request/site-names.ts";
+import { validConfig } from "./arrival.ts";
 
 const SITE = "https://www.site.test";
 const ORIGIN = "http://app.hoster.test:8080";
@@ -12,7 +12,7 @@ type Lines = Record<string, string>;
 type Given = { origin?: object; route?: object; scheme?: string; method?: string; target?: string };
 
 function named({ origin, route, scheme = "https", method = "GET", target = "/asked" }: Given = {}): NamedRequest {
-  const checked = validate({
+  const config = validConfig({
     origins: {
       app: { url: ORIGIN, backups: ["copy"], originHeader: "host", ...origin },
       copy: { url: "https://copy.site.test" },
@@ -24,8 +24,6 @@ function named({ origin, route, scheme = "https", method = "GET", target = "/ask
       { name: "all", origin: "app", ...route },
     ],
   });
-  if (checked.kind !== "valid") throw new Error(JSON.stringify(checked));
-  const { config } = checked;
   const site = { scheme, host: "www.site.test" };
   return { config, route: config.routes[1] as Route, origin: config.origins.app as Origin, site, method, target };
 }

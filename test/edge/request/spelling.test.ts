@@ -3,13 +3,13 @@
 
 import { describe, expect, test } from "vitest";
 import { routeSchema } from "../../../config/schema/schema.ts";
-import { validate } from "../../../config/schema/validate.ts";
 import { redirectOf, redirectRules } from "../../../edge/action/redirect.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
-import { type Admitted, admit } from "../../../edge/request/admit.ts";
+import type { Admitted } from "../../../edge/request/admit.ts";
 import { canonicalUrls, keyOfAdmitted } from "../../../edge/request/cache-key.ts";
 import { originPath } from "../../../edge/request/rewrite.ts";
 import { TwoTiers } from "../../fixtures/two-tiers.ts";
+import { admittedOf, validConfig } from "./arrival.ts";
 
 const PUBLIC = { "cache-control": "public, max-age=60" };
 const BROWSER = { "user-agent": "Mozilla/5.0", accept: "text/html" };
@@ -58,21 +58,8 @@ test.each(SPELLINGS)("each of %j is stored, and one purge invalidates them all",
 
 function admitted(target: string, routes: readonly object[] = [{ name: "all", origin: "shop" }]): Admitted {
   const origins = { shop: { url: "http://origin.test" }, api: { url: "http://api.test" } };
-  const checked = validate({ origins, regions: { weur: {} }, aliases: { "www.site.test": "site.test" }, routes });
-  if (checked.kind === "invalid") throw new Error(JSON.stringify(checked));
-  const admission = admit({
-    method: "GET",
-    url: `http://www.site.test${target}`,
-    headers: new HeadersList(),
-    cf: undefined,
-    assertedAddress: undefined,
-    local: true,
-    region: "weur",
-    recordOf: () => undefined,
-    config: checked.config,
-  });
-  if (admission.kind === "refused") throw new Error(admission.code);
-  return admission;
+  const config = validConfig({ origins, regions: { weur: {} }, aliases: { "www.site.test": "site.test" }, routes });
+  return admittedOf(config, `http://www.site.test${target}`);
 }
 
 const keyOf = (target: string, key: object = {}) =>

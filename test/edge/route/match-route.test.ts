@@ -1,9 +1,9 @@
 // The route of a request: the first match, with exact patterns that no other spelling can bypass.
 
 import { describe, expect, test } from "vitest";
-import { normalizeUrl } from "../../../config/runtime/url/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { matchRoute } from "../../../edge/route/match-route.ts";
+import { normalUrl } from "../request/arrival.ts";
 
 const route = (match: object, name = "r"): Route => routeSchema.parse({ name, origin: "shop", match });
 const matches = (match: object, host: string, path: string, method = "GET"): boolean =>
@@ -33,9 +33,8 @@ describe("paths", () => {
   test.each(["/%61ccount/x", "/x/../account/x", "/./account/x", "/x/%2e%2e/account/x"])(
     "%s cannot slip past a rule for /account/*, once normalized",
     (path) => {
-      const normal = normalizeUrl(`https://h.example${path}`);
-      if (normal.kind === "invalid") throw new Error(normal.detail);
-      expect(matches({ paths: ["/account/*"] }, "h.example", new URL(normal.url).pathname)).toBe(true);
+      const normal = normalUrl(`https://h.example${path}`);
+      expect(matches({ paths: ["/account/*"] }, "h.example", new URL(normal).pathname)).toBe(true);
     },
   );
 });

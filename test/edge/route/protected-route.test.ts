@@ -2,20 +2,16 @@
 
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { normalizeUrl } from "../../../config/runtime/url/normal-url.ts";
 import { type Route, routeSchema } from "../../../config/schema/schema.ts";
 import { readingsOf } from "../../../edge/route/folded-path.ts";
 import { matchRoute } from "../../../edge/route/match-route.ts";
 import { chooseRoute, guardsBySlash } from "../../../edge/route/protected-route.ts";
+import { normalUrl } from "../request/arrival.ts";
 
 const route = (name: string, paths: readonly string[] | undefined, rules: object = {}): Route =>
   routeSchema.parse({ name, origin: "shop", match: paths === undefined ? {} : { paths }, ...rules });
 
-const pathOf = (path: string): string => {
-  const normal = normalizeUrl(`https://h.example${path}`);
-  if (normal.kind === "invalid") throw new Error(normal.detail);
-  return new URL(normal.url).pathname;
-};
+const pathOf = (path: string): string => new URL(normalUrl(`https://h.example${path}`)).pathname;
 const choose = (routes: readonly Route[], path: string, paths: "strict" | "as-written" = "strict"): string => {
   const choice = chooseRoute(routes, { host: "h.example", path: pathOf(path), method: "GET" }, paths);
   return choice.kind === "route" ? choice.route.name : choice.kind;

@@ -3,12 +3,12 @@
 import { expect, test, vi } from "vitest";
 import { Counters } from "../../../config/runtime/metrics/counters.ts";
 import { epochMillis, millis } from "../../../config/runtime/units.ts";
-import { validate } from "../../../config/schema/validate.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
 import type { UpstreamRequest } from "../../../edge/tier/tier.ts";
 import { fetchFromOrigin } from "../../../edge/upstream/fetch-from-origin.worker.ts";
 import { originFailure } from "../../../origin/failure.ts";
 import type { WorkerOriginClient } from "../../../origin/transport/fetch.worker.ts";
+import { validConfig } from "../request/arrival.ts";
 import { contextWith } from "../tier/messages.ts";
 
 const URL_A = "http://site.test/a";
@@ -22,13 +22,11 @@ const REQUEST: UpstreamRequest = {
 
 /** The response of a site whose origin `a` is down and whose backup `b` is up or not, and the counted failovers. */
 async function fetchSite(backup: "up" | "down") {
-  const validation = validate({
+  const config = validConfig({
     origins: { a: { url: "http://a.test", backups: ["b"] }, b: { url: "http://b.test" } },
     regions: { weur: {} },
     routes: [{ name: "all", origin: "a" }],
   });
-  if (validation.kind === "invalid") expect.unreachable();
-  const { config } = validation;
   const clientOf = (name: string) =>
     ({
       name,
@@ -67,7 +65,7 @@ test("a failover is reported if another origin has responded, and not if all hav
 
 test("a certificate's challenge, which has shown no password, does not reach a bound bucket", async () => {
   const actions = { password: { secret: "TEAM" }, rewrite: [{ from: "/*", to: "/index.html" }] };
-  const { config } = validate({
+  const config = validConfig({
     origins: { files: { url: "https://files.test" } },
     regions: { weur: {} },
     routes: [{ name: "all", origin: "files", actions }],
@@ -85,13 +83,11 @@ test.each([
   ["no Kerberos ticket, even if an edge has admitted it", "Negotiate YIIDAAYGKwYBBQUC", ["a"], "kerberos-login"],
   ["other logins", "Basic YW5uOnRlYQ==", ["a", "b"], "origin-connection-refused"],
 ])("a backup without the setting kerberos gets %s", async (_, authorization, expected, code) => {
-  const validation = validate({
+  const config = validConfig({
     origins: { a: { url: "http://a.test", kerberos: "per-request", backups: ["b"] }, b: { url: "http://b.test" } },
     regions: { weur: {} },
     routes: [{ name: "all", origin: "a" }],
   });
-  if (validation.kind === "invalid") expect.unreachable();
-  const { config } = validation;
   const called: string[] = [];
   const clientOf = (name: string) => {
     const request = async () => {

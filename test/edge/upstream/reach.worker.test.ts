@@ -4,7 +4,6 @@
 import { describe, expect, test } from "vitest";
 import { after } from "../../../config/runtime/time/timers.worker.ts";
 import { type EpochMillis, epochMillis } from "../../../config/runtime/units.ts";
-import { validate } from "../../../config/schema/validate.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { admit } from "../../../edge/request/admit.ts";
 import { EdgeIsolate } from "../../../edge/serve/edge-isolate.ts";
@@ -13,11 +12,10 @@ import type { CallResult, ShardReply, UpstreamRequest, UpstreamResponse } from "
 import { isAlive, reach } from "../../../edge/upstream/reach.worker.ts";
 import { fetchFromRegions } from "../../fixtures/edge-ports.ts";
 import { CONFIG } from "../../fixtures/shard-world.ts";
+import { admittedOf, arrivalOf, validConfig } from "../request/arrival.ts";
 import { contextWith } from "../tier/messages.ts";
 
-const checked = validate({ ...CONFIG, regions: { weur: {}, enam: {}, apac: {} } });
-if (checked.kind === "invalid") throw new Error("the test's configuration is invalid");
-const { config } = checked;
+const config = validConfig({ ...CONFIG, regions: { weur: {}, enam: {}, apac: {} } });
 const now = (): EpochMillis => epochMillis(1_000_000);
 
 const node = (alive: boolean) => () => ({
@@ -213,21 +211,10 @@ describe("an error that the platform describes", () => {
 });
 
 describe("the edge", () => {
-  const arrival = (headers: HeadersList) => ({
-    method: "GET",
-    url: "http://site.test/a",
-    headers,
-    cf: undefined,
-    assertedAddress: undefined,
-    local: true,
-    region: "weur" as const,
-    recordOf: () => undefined,
-    config,
-  });
+  const arrival = (headers: HeadersList) => arrivalOf(config, "http://site.test/a", { headers });
   const serve = async (edge: EdgeIsolate, ...first: readonly CallResult<UpstreamResponse>[]) => {
     const replies = [...first];
-    const admitted = admit(arrival(new HeadersList()));
-    if (admitted.kind === "refused") throw new Error(admitted.detail);
+    const admitted = admittedOf(config, "http://site.test/a");
     return fetchFromRegions(
       edge,
       { admitted, method: "GET", headers: new HeadersList(), requestId: "0".repeat(32), arrivedAt: now() },

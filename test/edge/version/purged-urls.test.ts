@@ -3,7 +3,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { normalizeUrl, partsOfUrl } from "../../../config/runtime/url/normal-url.ts";
+import { partsOfUrl } from "../../../config/runtime/url/normal-url.ts";
 import { SIGNATURE_PARAMETERS } from "../../../config/runtime/url/signed-url.ts";
 import { type Config, configSchema } from "../../../config/schema/schema.ts";
 import { PurgeSet, type Verdict } from "../../../control-plane/purge/purge-set.ts";
@@ -17,6 +17,7 @@ import { chooseRoute } from "../../../edge/route/protected-route.ts";
 import { KnownVersions } from "../../../edge/version/known-versions.ts";
 import { callsOf } from "../../fixtures/calls.ts";
 import { Chance } from "../../sim/chance.ts";
+import { normalUrl } from "../request/arrival.ts";
 
 const HUB = "weur.aaaa";
 
@@ -62,9 +63,8 @@ class Isolate {
 
 /** The URLs under which visitors' responses are stored. Their routes are chosen as for visitors, without an index. */
 function storedUrls({ routes }: Config, written: string): Set<string> {
-  const normal = normalizeUrl(written);
-  if (normal.kind === "invalid") throw new Error(normal.detail);
-  const { host, path } = partsOfUrl(normal.url);
+  const normal = normalUrl(written);
+  const { host, path } = partsOfUrl(normal);
   const found = new Set<string>();
   for (const method of ["GET", "HEAD", "POST"]) {
     for (const cookie of ["none", "a", "b"]) {
@@ -73,7 +73,7 @@ function storedUrls({ routes }: Config, written: string): Set<string> {
         if (choice.kind !== "route" || choice.route.mode !== "cache") continue;
         const { route } = choice;
         if (method === "POST" && !isCachedByContent(method, route)) continue;
-        found.add(cacheKey({ url: originalUrl(normal.url, route), headers: new HeadersList() }, route).url);
+        found.add(cacheKey({ url: originalUrl(normal, route), headers: new HeadersList() }, route).url);
       }
     }
   }

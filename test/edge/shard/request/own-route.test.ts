@@ -1,13 +1,13 @@
 // Requests from nodes of another release, whose configuration has other routes.
 
 import { expect, test } from "vitest";
-import { validate } from "../../../../config/schema/validate.ts";
 import { HeadersList } from "../../../../edge/http/headers-list.ts";
 import { underOwnRoute } from "../../../../edge/shard/request/own-route.ts";
+import { validConfig } from "../../request/arrival.ts";
 import { contextWith } from "../../tier/messages.ts";
 
 const shop = { origin: "shop" };
-const checked = validate({
+const config = validConfig({
   origins: { shop: { url: "https://shop.example.com" } },
   regions: { weur: {} },
   routes: [
@@ -15,8 +15,6 @@ const checked = validate({
     { ...shop, name: "pages", match: { hosts: ["site.test"] } },
   ],
 });
-if (checked.kind === "invalid") throw new Error("the test's configuration is invalid");
-const { config } = checked;
 
 const routeOf = (route: string, url: string, origin = "shop"): string | undefined =>
   underOwnRoute(config, {

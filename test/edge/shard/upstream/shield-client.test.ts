@@ -4,12 +4,12 @@
 import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import { epochMillis, millis } from "../../../../config/runtime/units.ts";
-import { validate } from "../../../../config/schema/validate.ts";
 import { ShieldClient, type ShieldPorts } from "../../../../edge/shard/upstream/shield-client.ts";
 import { FAILURES, SHIELD_FAILURES } from "../../../../edge/tier/failures.ts";
 import type { ShardReply, UpstreamFailure, UpstreamRequest } from "../../../../edge/tier/tier.ts";
 import type { RequestContext } from "../../../../edge/tier/wire.ts";
 import { ShardWorld } from "../../../fixtures/shard-world.ts";
+import { validConfig } from "../../request/arrival.ts";
 
 const CONFIG = {
   origins: { shop: { url: "http://origin.test", shield: ["enam", "weur"] } },
@@ -33,12 +33,11 @@ async function miss(context: Partial<RequestContext> = {}): Promise<UpstreamRequ
 
 /** A shard in `region`. `reply` gives the result of each call to a shield, which is numbered from 0. */
 function shardIn(region: RegionId, reply: (call: number) => ShardReply, ports: Partial<ShieldPorts> = {}) {
-  const checked = validate(CONFIG);
-  if (checked.kind === "invalid") throw new Error("the test's configuration is invalid");
+  const config = validConfig(CONFIG);
   const calls: string[] = [];
   const contexts: RequestContext[] = [];
   const client = new ShieldClient({
-    config: checked.config,
+    config,
     region,
     shard: 0,
     now: () => epochMillis(0),
