@@ -139,16 +139,14 @@ describe("a slow host", () => {
     site.world.at(0).respond(originResponse(200, null).reply);
     await send(site, times(10, "www"));
     await site.world.advance(took);
-    site.world.at(1).respond(originResponse(200, null).reply);
-    await site.world.settle();
+    await site.world.respond(1, originResponse(200, null).reply);
     expect(site.client.state.running).toBe(running);
   });
 
   test("does not wait behind invented hosts that make most of the load", async () => {
     const site = setUp({ maxConcurrent: 1, maxQueued: 100 });
     await send(site, [...times(20, "www"), ...names(30, "invented")]);
-    site.world.at(0).respond(originResponse(200, null).reply);
-    await site.world.settle();
+    await site.world.respond(0, originResponse(200, null).reply);
     expect(await send(site, [])).toEqual(["www", "www"]);
   });
 
@@ -160,11 +158,9 @@ describe("a slow host", () => {
     const site = setUp({ maxConcurrent: 1, maxQueued: 10 });
     await send(site, times(10, "slow"), { rank: 500 });
     await send(site, ["crawled"], { wants: "crawl" });
-    site.world.at(0).respond(originResponse(200, null).reply);
-    await site.world.settle();
+    await site.world.respond(0, originResponse(200, null).reply);
     await send(site, ["visited"]);
-    site.world.at(1).respond(originResponse(200, null).reply);
-    await site.world.settle();
+    await site.world.respond(1, originResponse(200, null).reply);
     expect(await send(site, [])).toEqual(["slow", "slow", "visited"]);
   });
 

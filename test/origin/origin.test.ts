@@ -21,8 +21,7 @@ describe("a request to an origin", () => {
     const post = { ...get("/order"), method: "POST", until: epochMillis(world.now + 2_000) };
     const waiting = await start(world, client, post);
     await world.advance(2_000);
-    world.at(0).respond(originResponse(200, null).reply);
-    await world.settle();
+    await world.respond(0, originResponse(200, null).reply);
     expect(waiting.outcome).toMatchObject({ kind: "failure", status: 503 });
     expect(world.received).toHaveLength(1);
     expect(client.state.running).toBe(0);
@@ -32,8 +31,7 @@ describe("a request to an origin", () => {
     const { world, client } = setUp();
     const started = await start(world, client);
     world.now += 70;
-    world.at(0).respond(originResponse(200, "hello", [["etag", '"1"']]).reply);
-    await world.settle();
+    await world.respond(0, originResponse(200, "hello", [["etag", '"1"']]).reply);
     expect(started.outcome).toMatchObject({
       kind: "response",
       status: 200,
@@ -58,8 +56,7 @@ describe("a request to an origin", () => {
     expect(world.received).toHaveLength(2);
     await start(world, client);
     const second = originResponse(200);
-    world.at(1).respond(second.reply);
-    await world.settle();
+    await world.respond(1, second.reply);
     second.fail();
     await world.settle();
     expect(world.received).toHaveLength(3);
@@ -87,8 +84,7 @@ describe("a request to an origin", () => {
   ])("%s gives the slot back at its header", async (_name, { reply }, options) => {
     const { world, client } = setUp({ maxConcurrent: 1 });
     await start(world, client, { ...get(), ...options });
-    world.at(0).respond(reply);
-    await world.settle();
+    await world.respond(0, reply);
     expect(client.state.running).toBe(0);
   });
 
@@ -142,8 +138,7 @@ describe("a request to an origin", () => {
   ])("that gets the status %d is a %d by %s, and its body is let go", async (got, status, error) => {
     const { world, client } = setUp();
     const started = await start(world, client);
-    world.at(0).respond(originResponse(got).reply);
-    await world.settle();
+    await world.respond(0, originResponse(got).reply);
     if (world.received[1]) world.at(1).respond(originResponse(got).reply);
     await world.settle();
     expect(started.outcome).toMatchObject({ kind: "failure", status, error });
@@ -157,8 +152,7 @@ describe("a request to an origin", () => {
     const fits = await start(world, client);
     world.at(0).respond(replyWithHeader(ORIGIN_HEADER_BYTES));
     const tooLarge = await start(world, client);
-    world.at(1).respond(replyWithHeader(ORIGIN_HEADER_BYTES + 1));
-    await world.settle();
+    await world.respond(1, replyWithHeader(ORIGIN_HEADER_BYTES + 1));
     expect(fits.outcome).toMatchObject({ kind: "response" });
     expect(tooLarge.outcome).toMatchObject({ error: "http_response_header_section_size" });
   });
@@ -169,12 +163,10 @@ describe("a lost connection", () => {
     const { world, client } = setUp();
     const once = [["accept", "text/html"]] as const;
     const started = await start(world, client, { ...get(), headers: once.values() });
-    world.at(0).respond(lost);
-    await world.settle();
+    await world.respond(0, lost);
     expect([...world.at(1).request.headers]).toEqual([["accept", "text/html"]]);
     world.now += 5;
-    world.at(1).respond(originResponse(200).reply);
-    await world.settle();
+    await world.respond(1, originResponse(200).reply);
     expect(started.outcome).toMatchObject({ kind: "response", retried: true, requestAt: 1_000_000 });
   });
 
@@ -194,10 +186,8 @@ describe("a lost connection", () => {
     const { world, client } = setUp();
     const content = { method: "POST", bytes: new Uint8Array(3) };
     const started = await start(world, client, { ...get("/search"), content });
-    world.at(0).respond(lost);
-    await world.settle();
-    world.at(1).respond(originResponse(200, null).reply);
-    await world.settle();
+    await world.respond(0, lost);
+    await world.respond(1, originResponse(200, null).reply);
     expect(started.outcome).toMatchObject({ kind: "response", retried: true });
     expect(world.received.map(({ request }) => request.content)).toEqual([content, content]);
   });
@@ -205,8 +195,7 @@ describe("a lost connection", () => {
   test.each(["POST", "PUT", "DELETE"])("is not retried for a %s", async (method) => {
     const { world, client } = setUp();
     const started = await start(world, client, { ...get(), method });
-    world.at(0).respond(lost);
-    await world.settle();
+    await world.respond(0, lost);
     expect(started.outcome).toMatchObject({ error: "connection_terminated", status: 502 });
     expect(world.received).toHaveLength(1);
   });
@@ -214,8 +203,7 @@ describe("a lost connection", () => {
   test("is not retried without a budget", async () => {
     const { world, client } = setUp({ retryBudget: 0 });
     await start(world, client);
-    world.at(0).respond(lost);
-    await world.settle();
+    await world.respond(0, lost);
     expect(world.received).toHaveLength(1);
   });
 });
@@ -238,8 +226,7 @@ describe("the breaker of an origin", () => {
     const { world, client } = setUp({ breakerFailures: 2, breakerOpenSeconds: 5, retryBudget: 0 });
     for (const index of [0, 1]) {
       await start(world, client, get(`/part-${index}`));
-      world.at(index).respond(lost);
-      await world.settle();
+      await world.respond(index, lost);
     }
     await world.advance(500);
     expect((await start(world, client)).outcome).toMatchObject({
@@ -252,8 +239,7 @@ describe("the breaker of an origin", () => {
     await start(world, client);
     expect((await start(world, client)).outcome).toMatchObject({ error: "breaker-open" });
     expect(world.received).toHaveLength(3);
-    world.at(2).respond(originResponse(200, null).reply);
-    await world.settle();
+    await world.respond(2, originResponse(200, null).reply);
     await start(world, client);
     expect(world.received).toHaveLength(4);
     expect((["opened", "half-open", "closed"] as const).map((what) => world.counts.get(`breaker-${what}`))).toEqual([
@@ -265,8 +251,7 @@ describe("the breaker of an origin", () => {
     const { world, client } = setUp({ maxConcurrent: 1, breakerFailures: 1, retryBudget: 0 });
     await start(world, client);
     const waiting = await Promise.all([1, 2, 3].map(() => start(world, client)));
-    world.at(0).respond(lost);
-    await world.settle();
+    await world.respond(0, lost);
     expect(waiting.map(({ outcome }) => outcome?.kind === "failure" && outcome.error)).toEqual(
       Array(3).fill("breaker-open"),
     );
@@ -279,8 +264,7 @@ describe("the breaker of an origin", () => {
       const { world, client } = setUp({ breakerFailures: 2 });
       for (const [index, said] of [500, 500, status, status, status, 200].entries()) {
         const started = await start(world, client, get(`/part-${index}`));
-        world.at(index).respond(originResponse(said, null).reply);
-        await world.settle();
+        await world.respond(index, originResponse(said, null).reply);
         expect(started.outcome).toMatchObject({ kind: "response", status: said });
         expect([client.state.breaker, client.readiness()]).toEqual(["closed", index < 3 ? "ready" : "resting"]);
       }
@@ -295,8 +279,7 @@ describe("the breaker of an origin", () => {
     for (const [index, reply] of [down, down, lost, lost, down].entries()) {
       await world.advance(5_000);
       await start(world, client, get(`/part-${index}`));
-      world.at(index).respond(reply);
-      await world.settle();
+      await world.respond(index, reply);
       states.push([client.state.breaker, client.isResponding()]);
     }
     expect(states.slice(1)).toEqual([
@@ -310,8 +293,7 @@ describe("the breaker of an origin", () => {
   test("lets an origin stay first whose status is not among its failoverStatuses", async () => {
     const { world, client } = setUp({ breakerFailures: 1, failoverStatuses: [502] });
     await start(world, client);
-    world.at(0).respond(originResponse(503, null).reply);
-    await world.settle();
+    await world.respond(0, originResponse(503, null).reply);
     expect(client.readiness()).toBe("ready");
   });
 
@@ -323,8 +305,7 @@ describe("the breaker of an origin", () => {
     const { world, client } = setUp({ retryBudget: 0 });
     for (let index = 0; index < 60; index += 1) {
       await start(world, client, get(`/broken/${index}?again=${index}`));
-      world.at(index).respond(reply);
-      await world.settle();
+      await world.respond(index, reply);
     }
     await start(world, client, get("/sound"));
     expect(world.at(60).request.path).toBe("/sound");
@@ -348,8 +329,7 @@ describe("the breaker of an origin", () => {
     const { world, client } = setUp({ breakerFailures: 1 });
     const started = await start(world, client, { ...get(), method: "POST", body: { text: "half" } });
     world.at(0).upload = upload;
-    world.at(0).respond(lost);
-    await world.settle();
+    await world.respond(0, lost);
     expect(started.outcome).toMatchObject({ error });
     expect(client.state.breaker).toBe("closed");
   });
@@ -372,8 +352,7 @@ describe("a client that cancels", () => {
     controller.abort();
     await world.settle();
     expect(gone.outcome).toMatchObject({ error: "cancelled" });
-    world.at(0).respond(originResponse(200, null).reply);
-    await world.settle();
+    await world.respond(0, originResponse(200, null).reply);
     expect(world.at(1).request.path).toBe("/next");
   });
 

@@ -17,8 +17,7 @@ test("a wait is reported whether the request leaves, is admitted or is refused, 
   visitor.abort();
   await world.settle();
   await world.advance(1_000);
-  world.at(0).respond(originResponse(200, null).reply);
-  await world.settle();
+  await world.respond(0, originResponse(200, null).reply);
   await world.advance(3_000);
   expect(waited.mock.calls).toEqual([
     [0, "page"],

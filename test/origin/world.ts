@@ -79,6 +79,12 @@ export class World {
     await this.settle();
   }
 
+  /** Responds to the `index`th request, and runs everything that follows. */
+  async respond(index: number, reply: Reply): Promise<void> {
+    this.at(index).respond(reply);
+    await this.settle();
+  }
+
   /** The `index`th request that reached the origin. */
   at(index: number): Received {
     const received = this.received[index];

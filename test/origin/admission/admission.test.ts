@@ -15,10 +15,7 @@ function siteWith(settings = {}) {
     async burst(count, folder, more = {}) {
       for (let one = 0; one < count; one += 1) await send(`${folder}/${one}`, more);
     },
-    async respond(index, status = 200, body = null) {
-      world.at(index).respond(originResponse(status, body).reply);
-      await world.settle();
-    },
+    respond: (index, status = 200, body = null) => world.respond(index, originResponse(status, body).reply),
   };
 }
 

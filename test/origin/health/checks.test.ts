@@ -20,8 +20,7 @@ describe("a check of an origin", () => {
   test("is not needed for ten seconds after a response, and requests the check path afterwards", async () => {
     const { world, client } = setUp({ checkPath: "/health" });
     await start(world, client);
-    world.at(0).respond(originResponse(404, null).reply);
-    await world.settle();
+    await world.respond(0, originResponse(404, null).reply);
     await world.advance(ALIVE_MILLIS - 1);
     expect(await client.isAlive(check)).toBe(true);
     expect(world.received).toHaveLength(1);
@@ -39,8 +38,7 @@ describe("a check of an origin", () => {
     await start(world, client);
     world.at(0).respond(originResponse(200, null).reply);
     await start(world, client);
-    world.at(1).respond(originResponse(503, null).reply);
-    await world.settle();
+    await world.respond(1, originResponse(503, null).reply);
     expect(await lostCheck(world, client, 2)).toBe(false);
   });
 
@@ -74,8 +72,7 @@ describe("a check of an origin", () => {
     world.at(1).respond(lost);
     expect([await again, client.readiness()]).toEqual([false, "due"]);
     await start(world, client);
-    world.at(2).respond(originResponse(200, null).reply);
-    await world.settle();
+    await world.respond(2, originResponse(200, null).reply);
     expect(client.readiness()).toBe("ready");
   });
 
@@ -83,8 +80,7 @@ describe("a check of an origin", () => {
     const { world, client } = setUp({ breakerFailures: 4, retryBudget: 0 });
     for (const index of [0, 1, 2]) {
       await start(world, client, get("/one-page"));
-      world.at(index).respond(lost);
-      await world.settle();
+      await world.respond(index, lost);
     }
     expect(client.readiness()).toBe("ready");
     await lostCheck(world, client, 3);
@@ -144,11 +140,9 @@ describe("an origin that does not respond, while another one could", () => {
     const { world, client } = setUp({ headerTimeoutSeconds: 60 });
     const started = await start(world, client, request);
     await world.advance(checkMillis);
-    world.at(1).respond(originResponse(200, null).reply);
-    await world.settle();
+    await world.respond(1, originResponse(200, null).reply);
     await world.advance(ALIVE_MILLIS);
-    world.at(2).respond(originResponse(200, null).reply);
-    await world.settle();
+    await world.respond(2, originResponse(200, null).reply);
     const slow = originResponse(200);
     world.at(0).respond(slow.reply);
     await world.advance(60_000);
