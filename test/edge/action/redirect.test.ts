@@ -120,17 +120,13 @@ describe("scheme and host", () => {
 });
 
 describe("rewrites", () => {
-  const route = routeSchema.parse({
-    name: "pages",
-    origin: "shop",
-    actions: {
-      rewrite: [
-        { from: "/api", to: "/v1" },
-        { from: "/api/*", to: "/v1/*" },
-        { from: "/x/*", to: "/fixed" },
-      ],
-    },
-  });
+  const rewriting = (rewrite: object[]) => routeSchema.parse({ name: "pages", origin: "shop", actions: { rewrite } });
+
+  const route = rewriting([
+    { from: "/api", to: "/v1" },
+    { from: "/api/*", to: "/v1/*" },
+    { from: "/x/*", to: "/fixed" },
+  ]);
   test.each([
     ["/api", "/v1"],
     ["/api/a?b=/api/", "/v1/a?b=/api/"],
@@ -143,16 +139,10 @@ describe("rewrites", () => {
     expect(originPath(route, path)).toBe(expected);
   });
 
-  const leading = routeSchema.parse({
-    name: "pages",
-    origin: "shop",
-    actions: {
-      rewrite: [
-        { from: "/static*", to: "/assets/*" },
-        { from: "/a/b/*", to: "/c/*" },
-      ],
-    },
-  });
+  const leading = rewriting([
+    { from: "/static*", to: "/assets/*" },
+    { from: "/a/b/*", to: "/c/*" },
+  ]);
   test.each([
     ["/static/a.js", "/assets//a.js"],
     ["/static-v1..2/a%2Fb.js", "/assets/-v1..2/a%2Fb.js"],
@@ -165,16 +155,10 @@ describe("rewrites", () => {
     expect(originPath(leading, path)).toBe(expected);
   });
 
-  const ending = routeSchema.parse({
-    name: "pages",
-    origin: "shop",
-    actions: {
-      rewrite: [
-        { from: "/posts/*", to: "/site/*.html" },
-        { from: "/docs/*", to: "/manual/*/index.html" },
-      ],
-    },
-  });
+  const ending = rewriting([
+    { from: "/posts/*", to: "/site/*.html" },
+    { from: "/docs/*", to: "/manual/*/index.html" },
+  ]);
   test.each([
     ["/posts/a", "/site/a.html"],
     ["/posts/a/b?c=/d/", "/site/a/b.html?c=/d/"],

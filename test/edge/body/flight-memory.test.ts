@@ -72,9 +72,8 @@ describe("while flights hold all memory", () => {
 
   test("a request that would have to wait is refused, and a hit is served", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, FRESH, "a");
-    expect(await textOf(await first)).toBe("a");
+    const first = await fetchWith(world, "/a", FRESH, "a");
+    expect(await textOf(first)).toBe("a");
     const waiting = world.send("/b");
     const origin = await world.only();
     await whileHeld(all, async () => {

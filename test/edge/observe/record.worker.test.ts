@@ -15,6 +15,15 @@ import { given, recorded } from "./recorded.ts";
 beforeAll(() => void vi.useFakeTimers());
 afterAll(() => void vi.useRealTimers());
 
+function envIn(region: string, { isLocal }: { readonly isLocal: boolean }): Environment {
+  const config = compiledText({
+    origins: { shop: { url: "https://shop.example" } },
+    regions: { [region]: {} },
+    routes: [{ name: "all", origin: "shop" }],
+  });
+  return { MERIDIAN_CONFIG: config, ...(isLocal && { MERIDIAN_REGION: region }) } as unknown as Environment;
+}
+
 const [LATENCY, DOCTOR] = [{ "user-agent": MEASURING_AGENT }, { "user-agent": "Mozilla/5.0", [PROBE_HEADER]: "?1" }];
 
 test.each([
@@ -23,12 +32,7 @@ test.each([
   ["a local run advises on other requests", { "user-agent": "curl/8" }, "apac", true, true],
   ["a deployment advises on every request, so that no client can hide", { ...DOCTOR, ...LATENCY }, "enam", false, true],
 ] as const)("%s", async (_, requestHeaders, region, isLocal, isAdvised) => {
-  const config = compiledText({
-    origins: { shop: { url: "https://shop.example" } },
-    regions: { [region]: {} },
-    routes: [{ name: "all", origin: "shop" }],
-  });
-  const env = { MERIDIAN_CONFIG: config, ...(isLocal && { MERIDIAN_REGION: region }) } as unknown as Environment;
+  const env = envIn(region, { isLocal });
   const { request, response } = recorded({ headers: requestHeaders }, { ...given({}), region });
   record(request, response, { env, waitUntil: () => undefined });
   await vi.advanceTimersByTimeAsync(RECORD_MILLIS);
@@ -49,12 +53,7 @@ test.each([
   ["a local run counts a made-up port of `latency` under the real host", "sam", true, "shop.example"],
   ["a deployment lets no client name another host", "afr", false, "shop.example:34567"],
 ] as const)("%s", async (_, region, isLocal, host) => {
-  const config = compiledText({
-    origins: { shop: { url: "https://shop.example" } },
-    regions: { [region]: {} },
-    routes: [{ name: "all", origin: "shop" }],
-  });
-  const env = { MERIDIAN_CONFIG: config, ...(isLocal && { MERIDIAN_REGION: region }) } as unknown as Environment;
+  const env = envIn(region, { isLocal });
   const sent = { url: "https://shop.example:34567/a", headers: { [PROBE_HEADER]: "host=shop.example" } };
   const { request, response } = recorded(sent, { ...given({}), region });
   record(request, response, { env, waitUntil: () => undefined });
@@ -67,12 +66,7 @@ test.each([
 
 test("a flood of refusals neither hides visitors' misses from advice and `explain`, nor lowers their share", async () => {
   const region = "oc";
-  const config = compiledText({
-    origins: { shop: { url: "https://shop.example" } },
-    regions: { [region]: {} },
-    routes: [{ name: "all", origin: "shop" }],
-  });
-  const env = { MERIDIAN_CONFIG: config } as unknown as Environment;
+  const env = envIn(region, { isLocal: false });
   const answered = { outcome: "refused", by: "edge" } as const;
   const refusal = recorded({ arrivedAt: 9_000 }, { region, status: 429, code: "rate-limited", answered });
   const cacheStatus = ["meridian-shard;fwd=uri-miss;detail=private"];

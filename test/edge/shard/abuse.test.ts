@@ -40,9 +40,8 @@ describe("a shared fill", () => {
   test("a shared error page is no longer counted among unfinished bodies", async () => {
     const world = new ShardWorld();
     const before = flightMemory.held;
-    const response = world.send("/a");
-    (await world.only()).respond(500, {}, "sorry");
-    expect(await textOf(await response)).toBe("sorry");
+    const response = await fetchWith(world, "/a", {}, "sorry", { status: 500 });
+    expect(await textOf(response)).toBe("sorry");
     await world.settle();
     expect(flightMemory.held).toBe(before);
   });
@@ -65,9 +64,8 @@ describe("a shared fill", () => {
     (await world.only()).break();
     expect((await first).status).toBe(502);
     expect(world.shard.flights).toBe(0);
-    const second = world.send("/a");
-    (await world.only()).respond(200, FRESH, "hello");
-    expect(await textOf(await second)).toBe("hello");
+    const second = await fetchWith(world, "/a", FRESH, "hello");
+    expect(await textOf(second)).toBe("hello");
   });
 
   test("a body that silently stops fails in time, and no longer blocks its key", async () => {
@@ -91,9 +89,8 @@ describe("a shared fill", () => {
     await world.pass(5_000);
     for (let hit = 0; hit < 10_050; hit += 1) await world.send("/a");
     await world.pass(9_000);
-    const waiting = world.send("/a");
-    (await world.only()).respond(200, policy, "new");
-    expect(await textOf(await waiting)).toBe("new");
+    const waiting = await fetchWith(world, "/a", policy, "new");
+    expect(await textOf(waiting)).toBe("new");
   });
 
   test("a refresh without waiting requests cancels the body of a response that is not stored", async () => {

@@ -19,6 +19,10 @@ import { contextWith } from "../tier/messages.ts";
 const SHARD = "shard:weur:0";
 const URL_A = "http://site.test/a";
 
+/** A request without a lease, on a route that then revalidates. */
+const cutOffOn = (route: ShardRequest["route"]) =>
+  ({ leaseState: { kind: "cut-off", since: undefined }, route: { ...route, whenCutOff: "revalidate" } }) as const;
+
 function begin() {
   const world = new ShardWorld();
   const { config, entries, purgeState } = world;
@@ -102,11 +106,7 @@ describe("a lookup in the store", () => {
   test("trusts nothing stored if there is no lease and the route says so", () => {
     const { reuseCheck, requestFor, entry, store } = begin();
     store(entry());
-    const { route } = requestFor();
-    const cutOff = {
-      leaseState: { kind: "cut-off", since: undefined },
-      route: { ...route, whenCutOff: "revalidate" },
-    } as const;
+    const cutOff = cutOffOn(requestFor().route);
     expect(reuseCheck.look(requestFor({}, cutOff))).toMatchObject({ kind: "entry", reuse: { kind: "revalidate" } });
   });
 });
@@ -134,11 +134,7 @@ describe("the check at release", () => {
 
   test("releases without a lease only responses fetched less than a lease ago", async () => {
     const { world, reuseCheck, requestFor, storedResult } = begin();
-    const { route } = requestFor();
-    const cutOff = {
-      leaseState: { kind: "cut-off", since: undefined },
-      route: { ...route, whenCutOff: "revalidate" },
-    } as const;
+    const cutOff = cutOffOn(requestFor().route);
     const landed = storedResult();
     await world.pass(LIMITS.leaseMillis);
     expect(reuseCheck.mayRelease(requestFor({}, cutOff), landed)).toBe(true);

@@ -13,9 +13,8 @@ const URL_A = { kind: "url", url: "http://site.test/a" } as const;
 describe("storing and coalescing", () => {
   test("the second request is served from the first one's entry", async () => {
     const world = new ShardWorld();
-    const first = world.send("/a");
-    (await world.only()).respond(200, FRESH, "hello");
-    expect(await textOf(await first)).toBe("hello");
+    const first = await fetchWith(world, "/a", FRESH, "hello");
+    expect(await textOf(first)).toBe("hello");
     await world.settle();
     const second = await world.send("/a");
     expect(await textOf(second)).toBe("hello");

@@ -7,24 +7,12 @@ import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { releaseFailure, responseFrom } from "../../../edge/store/release.ts";
 import { FAILURES } from "../../../edge/tier/failures.ts";
 import type { TierRequest, UpstreamFailure } from "../../../edge/tier/tier.ts";
+import { storedWith } from "../http/exchange.ts";
 
-const none = millis(0);
-const STORED = {
-  status: 200,
-  headers: HeadersList.from([
-    ["etag", '"v1"'],
-    ["last-modified", "Mon, 01 Jan 2024 00:00:00 GMT"],
-    ["content-type", "text/plain"],
-  ]),
-  freshness: {
-    bornAt: epochMillis(0),
-    freshFor: none,
-    staleWhileRevalidateFor: none,
-    staleIfErrorFor: none,
-    mustRevalidate: false,
-    alwaysRevalidate: false,
-  },
-};
+const STORED = storedWith(
+  { etag: '"v1"', "last-modified": "Mon, 01 Jan 2024 00:00:00 GMT", "content-type": "text/plain" },
+  { bornAt: epochMillis(0), freshFor: millis(0) },
+);
 const BYTES = new TextEncoder().encode("0123456789");
 
 function serve(method: string, headers: Record<string, string>, body: Body = { kind: "bytes", bytes: BYTES }) {

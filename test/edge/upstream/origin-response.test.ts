@@ -9,9 +9,8 @@ const FRESH = { "cache-control": "max-age=60" };
 
 test("headers that a response's Connection names are neither stored nor forwarded", async () => {
   const world = new ShardWorld();
-  const first = world.send("/a");
-  (await world.only()).respond(200, { ...FRESH, connection: "x-hop", "x-hop": "1", "x-end": "2" }, "body");
-  expect((await first).headers.has("x-hop")).toBe(false);
+  const first = await fetchWith(world, "/a", { ...FRESH, connection: "x-hop", "x-hop": "1", "x-end": "2" }, "body");
+  expect(first.headers.has("x-hop")).toBe(false);
   await world.settle();
   const second = await world.send("/a");
   expect(second.headers.has("x-hop")).toBe(false);
@@ -43,9 +42,8 @@ test.each([undefined, "yesterday"])(
 test("the origin's Date is not changed", async () => {
   const world = new ShardWorld();
   const given = new Date(world.now - 5_000).toUTCString();
-  const first = world.send("/a");
-  (await world.only()).respond(200, { ...FRESH, date: given }, "body");
-  expect((await first).headers.get("date")).toBe(given);
+  const first = await fetchWith(world, "/a", { ...FRESH, date: given }, "body");
+  expect(first.headers.get("date")).toBe(given);
 });
 
 test("a shield's response is not changed", async () => {
@@ -76,9 +74,8 @@ describe("a response that does not fit the request", () => {
     "is a 502 where it is a part (%j)",
     async (headers) => {
       const world = new ShardWorld();
-      const first = world.send("/a");
-      (await world.only()).respond(206, { ...FRESH, ...headers }, "body");
-      expect(await textOf(await first)).toContain("origin-part-unasked");
+      const first = await fetchWith(world, "/a", { ...FRESH, ...headers }, "body", { status: 206 });
+      expect(await textOf(first)).toContain("origin-part-unasked");
     },
   );
 
@@ -113,9 +110,8 @@ describe("a response that does not fit the request", () => {
     const world = new ShardWorld();
     await fetchWith(world, "/a", { "cache-control": "max-age=60, stale-if-error=600" }, "body");
     await world.pass(61_000);
-    const second = world.send("/a");
-    (await world.only()).respond(304, FRESH);
-    expect(await textOf(await second)).toBe("body");
+    const second = await fetchWith(world, "/a", FRESH, "", { status: 304 });
+    expect(await textOf(second)).toBe("body");
   });
 });
 

@@ -172,9 +172,8 @@ test("a shard without a lease does not take its file for the origin's response",
   await textOf(await fetchWith(world, "/app.js", FILE, "code"));
   world.hubReachable = false;
   await world.pass(30_000);
-  const second = world.send("/app.js");
-  (await world.only()).respond(404, {});
-  expect((await second).status).toBe(503);
+  const second = await fetchWith(world, "/app.js", {}, "", { status: 404 });
+  expect(second.status).toBe(503);
 });
 
 describe("the file goes", () => {

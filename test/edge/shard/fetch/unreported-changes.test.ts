@@ -31,9 +31,8 @@ test("the response is not stored, even if it arrives when all edges report chang
   world.areChangesReported = true;
   slow.respond(200, FRESH, "old");
   await textOf(await first);
-  const second = world.send("/page");
-  (await world.only()).respond(200, FRESH, "new");
-  expect(await textOf(await second)).toBe("new");
+  const second = await fetchWith(world, "/page", FRESH, "new");
+  expect(await textOf(second)).toBe("new");
 });
 
 test.each([

@@ -33,16 +33,14 @@ test("a stale response that is being refreshed reports the missing lease", async
 
 test("a response that was just fetched reports the missing lease", async () => {
   const world = await cutOff("max-age=1", { etag: '"1"' });
-  const again = world.send("/page");
-  (await world.only()).respond(304, { "cache-control": "max-age=60", etag: '"1"' });
-  expect(statusOf(await again)).toContain("detail=cut-off");
+  const again = await fetchWith(world, "/page", { "cache-control": "max-age=60", etag: '"1"' }, "", { status: 304 });
+  expect(statusOf(again)).toContain("detail=cut-off");
 });
 
 test("a relayed response keeps its own reason", async () => {
   const world = await cutOff("max-age=60");
-  const other = world.send("/other");
-  (await world.only()).respond(200, { "cache-control": "private" }, "mine");
-  expect(statusOf(await other)).toContain("detail=private");
+  const other = await fetchWith(world, "/other", { "cache-control": "private" }, "mine");
+  expect(statusOf(other)).toContain("detail=private");
 });
 
 describe("a route that revalidates while it is cut off", () => {
@@ -135,9 +133,8 @@ describe("a route that revalidates while it is cut off", () => {
     const pipe = call.stream(200, { "cache-control": "max-age=60", etag: '"2"' });
     await again;
     await world.pass(LIMITS.leaseMillis + 1);
-    const later = world.send("/page");
-    (await world.only()).respond(200, { "cache-control": "max-age=60", etag: '"3"' }, "newer");
-    expect(await textOf(await later)).toBe("newer");
+    const later = await fetchWith(world, "/page", { "cache-control": "max-age=60", etag: '"3"' }, "newer");
+    expect(await textOf(later)).toBe("newer");
     pipe.end();
   });
 });
@@ -151,9 +148,8 @@ test("a purge known behind a gap does not invalidate later fetches", async () =>
   const since = world.hub.vector;
   world.purge({ kind: "everything" });
   expect(world.purgeState.apply(world.hub.deltaSince(since))).toBe("gap");
-  const response = world.send("/page");
-  (await world.only()).respond(200, { "cache-control": "max-age=60" }, "new");
-  expect(await textOf(await response)).toBe("new");
+  const response = await fetchWith(world, "/page", { "cache-control": "max-age=60" }, "new");
+  expect(await textOf(response)).toBe("new");
 });
 
 test("purges missing behind a gap are given up once a hub that grants leases has lacked them for long", async () => {

@@ -69,9 +69,8 @@ test("all waiting requests share the one fetch, and requests that arrive after i
   expect(responses.map(({ meta }) => meta.settling)).toEqual(new Array(300).fill(true));
   const texts = Promise.all(responses.map(textOf));
   pipe.write("old");
-  const later = world.send("/a");
-  (await world.only()).respond(200, young, "new");
-  expect(await textOf(await later)).toBe("new");
+  const later = await fetchWith(world, "/a", young, "new");
+  expect(await textOf(later)).toBe("new");
   pipe.write("old");
   pipe.end();
   expect(new Set(await texts)).toEqual(new Set(["oldold"]));

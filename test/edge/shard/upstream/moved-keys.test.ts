@@ -86,9 +86,8 @@ test("a purge invalidates a response that has not moved yet, or is on its way", 
   await region.moveWith("/a");
   region.purge({ kind: "tag", tag: "news" });
   await region.pass(3_000);
-  const sent = region.shards[1].send("/a");
-  (await region.shards[1].only()).respond(200, PAGE, "new page");
-  expect(await textOf(await sent)).toBe("new page");
+  const sent = await fetchWith(region.shards[1], "/a", PAGE, "new page");
+  expect(await textOf(sent)).toBe("new page");
 
   const late = new Region();
   await late.moveWith("/a");
@@ -115,9 +114,8 @@ test("an earlier owner gives away nothing that is stale, and fetches nothing", a
   await region.moveWith("/a");
   await region.pass(700_000);
   for (const path of ["/a", "/never-stored"]) {
-    const sent = region.shards[1].send(path);
-    (await region.shards[1].only()).respond(200, PAGE, "new page");
-    expect(await textOf(await sent)).toBe("new page");
+    const sent = await fetchWith(region.shards[1], path, PAGE, "new page");
+    expect(await textOf(sent)).toBe("new page");
   }
   expect(region.shards[0].requests).toHaveLength(0);
 });
