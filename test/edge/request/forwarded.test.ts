@@ -82,18 +82,8 @@ describe("on a cached route", () => {
       key: { headers: ["X-Plan", "User-Agent"], cookies: ["lang"], country: true },
       variantHeaders: ["X-Device"],
     });
-    const seen = named(
-      forward(
-        [
-          ["x-plan", "gold"],
-          ["x-device", "phone"],
-          ["cookie", "lang=de"],
-          ["x-other", "1"],
-          ["user-agent", "curl"],
-        ],
-        rule,
-      ),
-    );
+    const request = { "x-plan": "gold", "x-device": "phone", cookie: "lang=de", "x-other": "1", "user-agent": "curl" };
+    const seen = named(forward(Object.entries(request), rule));
     expect(seen).toMatchObject({
       "x-plan": "gold",
       "x-device": "phone",
@@ -131,16 +121,8 @@ describe("on a cached route", () => {
   });
 
   test("a personal request sends its credentials and nothing more", () => {
-    const seen = named(
-      forward(
-        [
-          ["cookie", "lang=de; session=1"],
-          ["authorization", "Bearer t"],
-          ["x-other", "1"],
-        ],
-        route({ key: { cookies: ["lang"] } }),
-      ),
-    );
+    const request = { cookie: "lang=de; session=1", authorization: "Bearer t", "x-other": "1" };
+    const seen = named(forward(Object.entries(request), route({ key: { cookies: ["lang"] } })));
     expect(seen).toMatchObject({ cookie: "lang=de; session=1", authorization: "Bearer t" });
     expect(seen["x-forwarded-for"]).toBe("192.88.99.1");
     expect(seen).not.toHaveProperty("x-other");
@@ -152,16 +134,8 @@ describe("on a cached route", () => {
   });
 
   test("a request without the cache is forwarded whole if the caller says so", () => {
-    const seen = named(
-      forward(
-        [
-          ["content-type", "text/plain"],
-          ["x-a", "1"],
-        ],
-        route(),
-        { extent: "everything" },
-      ),
-    );
+    const request = { "content-type": "text/plain", "x-a": "1" };
+    const seen = named(forward(Object.entries(request), route(), { extent: "everything" }));
     expect(seen).toMatchObject({ "content-type": "text/plain", "x-a": "1", "x-forwarded-for": "203.0.113.9" });
   });
 });
@@ -357,13 +331,8 @@ describe("where everything is forwarded", () => {
     ["00-11111111111111111111111111111111-2222222222222222-01", true],
     ["00-11111111111111111111111111111111-0000000000000000-01", false],
   ])("with the traceparent %s, tracestate passes: %s", (trace, passes) => {
-    const seen = forward(
-      [
-        ["traceparent", trace],
-        ["tracestate", "a=1"],
-      ],
-      bypass,
-    );
+    const request = { traceparent: trace, tracestate: "a=1" };
+    const seen = forward(Object.entries(request), bypass);
     expect(seen.some(([name]) => name === "tracestate")).toBe(passes);
   });
 
@@ -431,14 +400,8 @@ describe("where everything is forwarded", () => {
   });
 
   test("a client cannot remove its credentials from a request by naming them in Connection", () => {
-    const seen = forward(
-      [
-        ["connection", "cookie, authorization"],
-        ["cookie", "session=1"],
-        ["authorization", "Bearer t"],
-      ],
-      bypass,
-    );
+    const request = { connection: "cookie, authorization", cookie: "session=1", authorization: "Bearer t" };
+    const seen = forward(Object.entries(request), bypass);
     expect(named(seen)).toMatchObject({ cookie: "session=1", authorization: "Bearer t" });
   });
 
@@ -458,17 +421,9 @@ describe("where everything is forwarded", () => {
   });
 
   test("Via and CDN-Loop get our member, and a trace continues under our span", () => {
-    const seen = named(
-      forward(
-        [
-          ["via", "1.0 a"],
-          ["cdn-loop", "other"],
-          ["traceparent", "00-11111111111111111111111111111111-2222222222222222-00"],
-          ["tracestate", "a=b"],
-        ],
-        bypass,
-      ),
-    );
+    const traceparent = "00-11111111111111111111111111111111-2222222222222222-00";
+    const request = { via: "1.0 a", "cdn-loop": "other", traceparent, tracestate: "a=b" };
+    const seen = named(forward(Object.entries(request), bypass));
     expect(seen).toMatchObject({ via: "1.0 a, 1.1 meridian", "cdn-loop": "other, meridian", tracestate: "a=b" });
     expect(seen.traceparent).toMatch(/^00-1{32}-(?!2{16})[0-9a-f]{16}-00$/);
   });
@@ -480,17 +435,8 @@ describe("where everything is forwarded", () => {
       ["sec-websocket-key", "k"],
     ];
     expect(named(forward(handshake, bypass))).toMatchObject({ upgrade: "websocket", "sec-websocket-key": "k" });
-    expect(
-      named(
-        forward(
-          [
-            ["connection", "Upgrade"],
-            ["upgrade", "h2c"],
-          ],
-          bypass,
-        ),
-      ),
-    ).not.toHaveProperty("upgrade");
+    const other = { connection: "Upgrade", upgrade: "h2c" };
+    expect(named(forward(Object.entries(other), bypass))).not.toHaveProperty("upgrade");
   });
 });
 

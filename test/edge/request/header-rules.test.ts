@@ -3,13 +3,11 @@
 import { expect, test } from "vitest";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { type ClientInfo, toOrigin, withoutRemoved } from "../../../edge/request/header-rules.ts";
+import { headersOf } from "../http/exchange.ts";
 
 const INFO: ClientInfo = { scheme: "https", host: "h.example", country: "DE", device: "bot", address: "192.0.2.1" };
 const send = (rules: Parameters<typeof toOrigin>[1], info: ClientInfo = INFO) => {
-  const headers = HeadersList.from([
-    ["x-a", "old"],
-    ["accept", "*/*"],
-  ]);
+  const headers = headersOf({ "x-a": "old", accept: "*/*" });
   toOrigin(headers, rules, info);
   return [...headers].map((line) => line.join(": "));
 };
