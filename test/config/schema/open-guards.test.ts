@@ -24,6 +24,7 @@ import { chooseRoute } from "../../../edge/route/protected-route.ts";
 import { passwordsAt } from "../../../edge/route/route-password.ts";
 import { readPages } from "../../manual/whole-configurations.ts";
 import { readTree } from "../../tidy/source-tree.ts";
+import { configFrom, validConfig } from "./valid-config.ts";
 
 type Route = { readonly name: string; readonly actions?: object; readonly [setting: string]: unknown };
 type Site = { readonly routes: readonly Route[]; readonly actions?: object; readonly origins?: object };
@@ -54,10 +55,7 @@ const textOf = (result: Validation): string =>
   result.kind === "valid" ? "" : result.errors.map(({ path, detail }) => `${path}: ${detail}`).join("\n");
 const errorsOf = (site: Site): string => textOf(validate(written(site)));
 
-function configOf(site: Site): Config {
-  const result = validate(written(site));
-  return result.kind === "valid" ? result.config : expect.unreachable(textOf(result));
-}
+const configOf = (site: Site): Config => validConfig(written(site));
 
 function routeFor(site: Site, path: string, host = "www.test") {
   const choice = chooseRoute(configOf(site).routes, { host, path, method: "GET" }, "strict");
@@ -293,8 +291,6 @@ describe("a route before a residency", () => {
   const RESIDENT = { ...ALL, residency: ["weur"] };
   const PLAIN = written({ routes: [AUDIO, RESIDENT] }) as ConfigInput;
   const WAIVED = written({ routes: [{ ...AUDIO, residency: false }, RESIDENT] }) as ConfigInput;
-  const configOf = (result: Validation): Config =>
-    result.kind === "valid" ? result.config : expect.fail(textOf(result));
 
   test.each([{}, { websocket: true }, { mode: "bypass" }])("with %j loads once it follows the error", (more) => {
     const route = { ...AUDIO, ...more };
@@ -313,29 +309,29 @@ describe("a route before a residency", () => {
   });
 
   test("with residency: false is deployed, stored and hashed as it is without", () => {
-    const plain = configOf(validateStored(PLAIN));
+    const plain = configFrom(validateStored(PLAIN));
     expect(compiledText(WAIVED)).toBe(JSON.stringify({ written: PLAIN, config: withAddresses(plain) }));
     expect(settingsText(WAIVED)).toBe(settingsText(PLAIN));
     expect(nameOfCompiled(WAIVED)).toBe(nameOfCompiled(PLAIN));
-    expect(guardChanges(configOf(validate(WAIVED)), plain)).toEqual([]);
+    expect(guardChanges(validConfig(WAIVED), plain)).toEqual([]);
   });
 
   test("can be applied again as it is stored, but cannot be added by a version", () => {
     const changesFrom = (deployed: Config) =>
-      guardChanges(configOf(withNewSettings(deployed, settingsText(WAIVED))), deployed);
-    expect(changesFrom(configOf(validate(WAIVED)))).toEqual([]);
-    expect(changesFrom(configOf(validate(written({ routes: [RESIDENT] }))))).not.toEqual([]);
+      guardChanges(configFrom(withNewSettings(deployed, settingsText(WAIVED))), deployed);
+    expect(changesFrom(validConfig(WAIVED))).toEqual([]);
+    expect(changesFrom(validConfig(written({ routes: [RESIDENT] })))).not.toEqual([]);
   });
 
   test("keeps residency: false in the settings that the local run compiles", () => {
-    const config = configOf(validate(WAIVED));
+    const config = validConfig(WAIVED);
     expect(textOf(validate({ ...config, ...asWritten(config, WAIVED, config) }))).toBe("");
   });
 
   test("with a condition gets no warning once it has residency: false", () => {
     const tester = { name: "tester", match: { when: { countries: ["DE"] } } };
     const warningsWith = (residency: unknown) =>
-      settingWarnings(configOf(validate(written({ routes: [{ ...tester, residency }, RESIDENT] })))).join();
+      settingWarnings(validConfig(written({ routes: [{ ...tester, residency }, RESIDENT] }))).join();
     expect(warningsWith(["enam"])).toContain("avoid the residency");
     expect(warningsWith(false)).toBe("");
   });

@@ -6,6 +6,7 @@ import { countryCodes } from "../../../config/runtime/geo/country-places.ts";
 import { ERROR_PAGE_CHARACTERS } from "../../../config/schema/action-schema.ts";
 import { validate } from "../../../config/schema/validate.ts";
 import { ERROR_PAGES_CHARACTERS } from "../../../config/schema/validate-actions.ts";
+import { errorsIn } from "./valid-config.ts";
 
 const withRoute = (route: object, more: object = {}) => ({
   origins: { shop: { url: "https://shop.example", secretHeader: { name: "X-Secret", secret: "SHOP_KEY" } } },
@@ -14,23 +15,19 @@ const withRoute = (route: object, more: object = {}) => ({
   ...more,
 });
 const withActions = (actions: object, route: object = {}) => withRoute({ ...route, actions });
-const errorsOf = (input: unknown): string[] => {
-  const result = validate(input);
-  return result.kind === "valid" ? [] : result.errors.map((error) => `${error.path}: ${error.detail}`);
-};
 
 test("a list can name every country, and access 5,000 networks", () => {
   const countries = [...countryCodes(), "XX"];
   const errorsWith = (length: number): string[] => {
     const addresses = Array.from({ length }, (_, index) => `2001:db8:${index}::/48`);
-    return errorsOf(withActions({ access: { allow: { countries, addresses } } }, { match: { when: { countries } } }));
+    return errorsIn(withActions({ access: { allow: { countries, addresses } } }, { match: { when: { countries } } }));
   };
   expect(errorsWith(5_000)).toEqual([]);
   expect(errorsWith(5_001)).toEqual([expect.stringMatching(/allow\.addresses: .*5,?000/)]);
 });
 
 test("setting CF-IPCountry is refused with the header that has the country", () => {
-  expect(errorsOf(withActions({ request: { set: { "CF-IPCountry": "DE" } } })).join()).toContain("Meridian-Country");
+  expect(errorsIn(withActions({ request: { set: { "CF-IPCountry": "DE" } } })).join()).toContain("Meridian-Country");
 });
 
 describe("valid", () => {
@@ -85,7 +82,7 @@ describe("valid", () => {
       },
     ],
   ])("%s", (_, actions) => {
-    expect(errorsOf(withActions(actions))).toEqual([]);
+    expect(errorsIn(withActions(actions))).toEqual([]);
   });
 
   test("validation does not change a valid configuration with actions, even after a round trip through JSON", () => {
@@ -104,8 +101,8 @@ describe("a value outside the key does not reach a shared fill", () => {
     ["address", { key: { country: true, device: true } }, /must not be the client's address/],
     ["country", { key: { device: true } }, /needs key\.country/],
   ])("%s with %j", (client, route, expected) => {
-    expect(errorsOf(withActions(sets(client), route))).toEqual([expect.stringMatching(expected)]);
-    expect(errorsOf(withActions({ request: { add: { "X-A": { client } } } }, route))).toHaveLength(1);
+    expect(errorsIn(withActions(sets(client), route))).toEqual([expect.stringMatching(expected)]);
+    expect(errorsIn(withActions({ request: { add: { "X-A": { client } } } }, route))).toHaveLength(1);
   });
 
   test.each([
@@ -115,7 +112,7 @@ describe("a value outside the key does not reach a shared fill", () => {
     ["address", { forward: "all" }],
     ["country", { forward: "all" }],
   ])("%s may with %j", (client, route) => {
-    expect(errorsOf(withActions(sets(client), route))).toEqual([]);
+    expect(errorsIn(withActions(sets(client), route))).toEqual([]);
   });
 });
 
@@ -217,7 +214,7 @@ describe("invalid", () => {
     [{ errorPages: [{ statuses: [404], body: `${long}x` }] }, /errorPages\[0\]\.body: must be a text of 16384 or less/],
     [{ errorPages: [{ statuses: [404], body: "x", contentType: "html" }] }, /contentType: must be a media type/],
   ])("%j", (actions, expected) => {
-    const errors = errorsOf(withActions(actions));
+    const errors = errorsIn(withActions(actions));
     expect(errors).toHaveLength(1);
     expect(errors[0]).toMatch(/^routes\[0\]\.actions/);
     expect(errors[0]).toMatch(expected);
@@ -229,20 +226,20 @@ describe("invalid", () => {
     [{ key: { cookies: ["lang"] } }, "Cookie", /must not be cookie: key\.cookies depends on it/],
     [{ key: { device: true } }, "User-Agent", /must not be user-agent: key\.device depends on it/],
   ])("with %j the request's %s cannot be removed", (route, name, expected) => {
-    expect(errorsOf(withActions({ request: { remove: [name] } }, route))).toEqual([expect.stringMatching(expected)]);
+    expect(errorsIn(withActions({ request: { remove: [name] } }, route))).toEqual([expect.stringMatching(expected)]);
   });
 
   test("preflights must be able to reach the route", () => {
     const actions = { cors: { origins: "any" } };
-    expect(errorsOf(withActions(actions, { match: { methods: ["GET"] } }))).toEqual([
+    expect(errorsIn(withActions(actions, { match: { methods: ["GET"] } }))).toEqual([
       expect.stringMatching(/^routes\[0\]\.actions\.cors: needs "OPTIONS" in match\.methods/),
     ]);
-    expect(errorsOf(withActions(actions, { match: { methods: ["GET", "OPTIONS"] } }))).toEqual([]);
+    expect(errorsIn(withActions(actions, { match: { methods: ["GET", "OPTIONS"] } }))).toEqual([]);
   });
 
   test("an alias cannot be redirected as well", () => {
     const redirect = { hosts: { from: ["a.example"], to: "b.example" } };
-    const errors = errorsOf(withRoute({ actions: { redirect } }, { aliases: { "a.example": "b.example" } }));
+    const errors = errorsIn(withRoute({ actions: { redirect } }, { aliases: { "a.example": "b.example" } }));
     expect(errors).toEqual([expect.stringMatching(/from\[0\]: is an alias of b\.example/)]);
   });
 
@@ -250,8 +247,8 @@ describe("invalid", () => {
     const body = "x".repeat(ERROR_PAGE_CHARACTERS);
     const pages = (count: number) => Array.from({ length: count }, (_, index) => ({ statuses: [400 + index], body }));
     const max = ERROR_PAGES_CHARACTERS / ERROR_PAGE_CHARACTERS;
-    expect(errorsOf(withActions({ errorPages: pages(max) }))).toEqual([]);
-    expect(errorsOf(withActions({ errorPages: pages(max + 1) }))).toEqual([
+    expect(errorsIn(withActions({ errorPages: pages(max) }))).toEqual([]);
+    expect(errorsIn(withActions({ errorPages: pages(max + 1) }))).toEqual([
       expect.stringMatching(/^routes: have error pages of .* at most 131072/),
     ]);
   });

@@ -3,7 +3,6 @@
 import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { bytes, MiB, millis } from "../../../config/runtime/units.ts";
-import { validate } from "../../../config/schema/validate.ts";
 import type { DiagnosedNode, Diagnosis } from "../../../control-plane/api/observe/diagnosis.ts";
 import { checkConfiguration } from "../../../control-plane/deploy/checks/configuration-checks.ts";
 import {
@@ -17,6 +16,7 @@ import type { CheckResult } from "../../../control-plane/doctor/check-result.ts"
 import { checkMachine, type MachineInfo } from "../../../control-plane/doctor/machine-checks.ts";
 import { checkOrigin } from "../../../control-plane/doctor/origin-checks.ts";
 import { connectionError } from "../../../control-plane/site/connection-errors.ts";
+import { validConfig } from "../../config/schema/valid-config.ts";
 
 /** The results other than ok, in short form. Each must have advice. */
 const problemsOf = (results: readonly CheckResult[]): string[] =>
@@ -61,14 +61,13 @@ describe("the checks of a machine", () => {
 
 describe("the checks of a configuration", () => {
   const check = (origin: object, settings = {}, runsOn: CdnInfo["runsOn"] = "platform") => {
-    const checked = validate({
+    const config = validConfig({
       origins: { shop: { url: "https://shop.example.com", secretHeader: { name: "X-Key", secret: "K" }, ...origin } },
       regions: { weur: {} },
       routes: [{ name: "all", origin: "shop" }],
       controlHost: "control.example.com",
     });
-    if (checked.kind === "invalid") return expect.unreachable();
-    return problemsOf(checkConfiguration({ kind: "loaded", config: checked.config, settings }, runsOn));
+    return problemsOf(checkConfiguration({ kind: "loaded", config, settings }, runsOn));
   };
 
   test("find nothing where all is well", () => expect(check({})).toEqual([]));

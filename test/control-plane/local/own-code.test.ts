@@ -3,7 +3,6 @@
 import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
-import { validate } from "../../../config/schema/validate.ts";
 import { buildOwnCode, hookDigest } from "../../../control-plane/local/bundle/own-build.node.ts";
 import { ownDecoder } from "../../../control-plane/local/bundle/own-decoder.ts";
 import { prepareCacheFor } from "../../../control-plane/local/own-code/cached-by-hook.node.ts";
@@ -12,6 +11,7 @@ import { givenBindings } from "../../../control-plane/local/own-code/given-bindi
 import { writeDevVars } from "../../../control-plane/local/prepare/dev-vars.node.ts";
 import { checkEnv } from "../../../control-plane/testing/arguments.node.ts";
 import { TestStubs } from "../../../control-plane/testing/bindings.node.ts";
+import { validConfig } from "../../config/schema/valid-config.ts";
 import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 
 const OWN = "meridian.worker.ts";
@@ -23,12 +23,11 @@ function among(files: Readonly<Record<string, string | Buffer>>, name = OWN): st
   return join(folder, name);
 }
 
-const checked = validate({
+const config = validConfig({
   origins: { site: { url: "https://site.example", secretHeader: { name: "X-Key", secret: "ORIGIN_KEY" } } },
   regions: { weur: {} },
   routes: [{ name: "all", origin: "site" }],
 });
-const config = checked.kind === "valid" ? checked.config : expect.unreachable();
 
 test("a test's secret wins over the environment's, and that over a file's", () => {
   const declared = { ...NO_BINDINGS, variables: { ORIGIN_KEY: "file" } };

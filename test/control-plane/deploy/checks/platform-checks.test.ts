@@ -4,19 +4,17 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { PlatformSettings } from "../../../../config/deployment/platform-settings.ts";
-import { validate } from "../../../../config/schema/validate.ts";
 import { checkPlatform } from "../../../../control-plane/deploy/checks/platform-checks.ts";
 import { readSettings } from "../../../../control-plane/deploy/wrangler/read-settings.node.ts";
+import { validConfig } from "../../../config/schema/valid-config.ts";
 import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
 
-const configOf = (origin: object = {}) => {
-  const checked = validate({
+const configOf = (origin: object = {}) =>
+  validConfig({
     origins: { shop: { url: "https://shop.example.com", ...origin } },
     regions: { weur: {} },
     routes: [{ name: "all", origin: "shop" }],
   });
-  return checked.kind === "valid" ? checked.config : expect.unreachable();
-};
 const pathsOf = (settings: PlatformSettings, origin?: object): string[] =>
   checkPlatform(settings, configOf(origin)).map(({ path }) => path);
 
