@@ -9,6 +9,7 @@ import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
 import { SettleWindows } from "../../../control-plane/purge/settle-windows.ts";
 import { EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts";
+import { purgeEvent } from "./purge-event.ts";
 
 const HUB = "weur.aaaa";
 const LIMITS = { records: 1_000, bytes: 1e9 };
@@ -16,10 +17,8 @@ const BANK = purgeTarget("https://bank.example/account", ["accounts"]);
 const NO_VERSION = { etag: undefined, lastModified: undefined };
 const now = epochMillis(1_000_000);
 
-function purge(counter: number, scopes: readonly Scope[], more: Partial<PurgeEvent> = {}): PurgeEvent {
-  const common = { v: 1, kind: "purge", severity: "hard", by: "test", requestDigest: "" } as const;
-  return { ...common, dot: { hub: HUB, counter }, at: now, scopes, ...more };
-}
+const purge = (counter: number, scopes: readonly Scope[], more: Partial<PurgeEvent> = {}): PurgeEvent =>
+  purgeEvent(HUB, counter, scopes, { at: now, ...more });
 const url = (text: string): Scope => ({ kind: "url", url: text });
 const tag = (text: string): Scope => ({ kind: "tag", tag: text });
 

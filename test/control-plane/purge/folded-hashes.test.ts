@@ -15,9 +15,9 @@ import { HASH_VERSION, hashesOf, namedBy } from "../../../control-plane/purge/sc
 import { covers } from "../../../control-plane/purge/vector.ts";
 import { canonicalUrls } from "../../../edge/request/cache-key.ts";
 import { Chance } from "../../sim/chance.ts";
+import { purgeEvent } from "./purge-event.ts";
 
 const [HUB, OTHER] = ["weur.aaaa", "enam.bbbb"];
-const PURGE = { v: 1, kind: "purge", severity: "hard", by: "test", requestDigest: "" } as const;
 
 const url = (text: string): Scope => ({ kind: "url", url: text });
 const small = (hashes = 1_000): PurgeSet => new PurgeSet(undefined, { records: 8, bytes: 1e9, hashes });
@@ -28,7 +28,7 @@ const verdictOf = (set: PurgeSet, path: string, seen = 0): Verdict =>
 function imported(count: number, set = small()): PurgeSet {
   const known = set.vector[HUB] ?? 0;
   for (let counter = known + 1; counter <= known + count; counter++) {
-    set.apply({ ...PURGE, dot: { hub: HUB, counter }, at: epochMillis(counter), scopes: [url(`//a.test/${counter}`)] });
+    set.apply(purgeEvent(HUB, counter, [url(`//a.test/${counter}`)], { at: epochMillis(counter) }));
   }
   return set;
 }
@@ -64,7 +64,7 @@ test.each([
   const apartMillis = (1_000 * PURGE_LIMITS.foldedHashes) / 300 / perSecond;
   for (let counter = 1; counter <= 900; counter++) {
     const at = epochMillis(Math.round(counter * apartMillis));
-    set.apply({ ...PURGE, dot: { hub: HUB, counter }, at, scopes: [url(`//a.test/${counter}`)] });
+    set.apply(purgeEvent(HUB, counter, [url(`//a.test/${counter}`)], { at }));
   }
   expect([verdictOf(set, "7", 6), set.folds.host > 0]).toEqual(["hard", isReported]);
 });
@@ -189,10 +189,9 @@ test("no verdict is milder than that of a set that never folds, despite gaps, re
     for (let step = 0; step < 24; step++) {
       const hub = chance.pick([HUB, OTHER]);
       const log = () => events.filter(({ dot }) => dot.hub === hub);
+      const event = purgeEvent(hub, log().length + 1, [], { at: epochMillis(step) });
       events.push({
-        ...PURGE,
-        dot: { hub, counter: log().length + 1 },
-        at: epochMillis(step),
+        ...event,
         severity: chance.pick(["hard", "soft"]),
         scopes: [scope(), scope()],
         keepImmutable: chance.pick([true, undefined]),

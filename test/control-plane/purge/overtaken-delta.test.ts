@@ -7,6 +7,7 @@ import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import { PurgeSet } from "../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
+import { purgeEvent } from "./purge-event.ts";
 
 const HUB = "weur.test01";
 const TARGET = purgeTarget("https://site.test/a", ["t3"]);
@@ -19,9 +20,7 @@ function hubWith(count: number): PurgeSet {
 }
 
 function purge(hub: PurgeSet, counter: number): void {
-  const scopes = [{ kind: "tag", tag: `t${counter}` } as const];
-  const event = { v: 1, kind: "purge", severity: "hard", scopes, by: "test", requestDigest: "" } as const;
-  hub.apply({ ...event, dot: { hub: HUB, counter }, at: epochMillis(0) });
+  hub.apply(purgeEvent(HUB, counter, [{ kind: "tag", tag: `t${counter}` }]));
 }
 
 test("once the overtaken purges arrive, the vector covers both", () => {

@@ -10,6 +10,7 @@ import { keysOfTarget, purgeTarget } from "../../../control-plane/purge/purge-ta
 import { mayBePurged, RecentPurgesWriter, scopeHashesOf } from "../../../control-plane/purge/recent-purges.ts";
 import { absoluteUrls } from "../../../control-plane/purge/scope.ts";
 import { widened } from "../../../control-plane/purge/widen.ts";
+import { purgeEvent } from "./purge-event.ts";
 
 const H = "https://h.test";
 const HUB = "weur.aaaa";
@@ -19,8 +20,7 @@ const targetOf = (path: string) => purgeTarget(H + path, []);
 
 function purged(scopes: readonly Scope[], severity: PurgeEvent["severity"] = "hard", set = new PurgeSet()): PurgeSet {
   for (const [index, scope] of scopes.entries()) {
-    const [dot, at] = [{ hub: HUB, counter: index + 1 }, epochMillis(index + 1)];
-    set.apply({ v: 1, kind: "purge", severity, by: "test", requestDigest: "", dot, at, scopes: [scope] });
+    set.apply(purgeEvent(HUB, index + 1, [scope], { severity, at: epochMillis(index + 1) }));
   }
   return set;
 }

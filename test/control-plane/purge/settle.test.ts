@@ -12,6 +12,7 @@ import { isNewEnough, joinSettles } from "../../../control-plane/purge/settle.ts
 import { SETTLE_SKEW_MILLIS, SettleWindows } from "../../../control-plane/purge/settle-windows.ts";
 import { EMPTY_VECTOR } from "../../../control-plane/purge/vector.ts";
 import type { Settles } from "../../../control-plane/purge/wire.ts";
+import { purgeEvent } from "./purge-event.ts";
 
 const HUB = "weur.aaaa";
 const START = Date.UTC(2026, 0, 1);
@@ -26,10 +27,8 @@ interface Wish {
   readonly settleSeconds?: number;
   readonly minVersion?: MinVersion;
 }
-function purge(counter: number, scope: Scope, { loggedAt = 0, ...wish }: Wish, hub = HUB): PurgeEvent {
-  const logged = { v: 1, kind: "purge", dot: { hub, counter }, at: at(loggedAt) } as const;
-  return { ...logged, severity: "hard", scopes: [scope], by: "test", requestDigest: "", ...wish };
-}
+const purge = (counter: number, scope: Scope, { loggedAt = 0, ...wish }: Wish, hub = HUB): PurgeEvent =>
+  purgeEvent(hub, counter, [scope], { at: at(loggedAt), ...wish });
 function hubWith(...events: readonly PurgeEvent[]): PurgeSet {
   const hub = new PurgeSet();
   for (const event of events) hub.apply(event);

@@ -3,7 +3,6 @@
 
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { epochMillis } from "../../../config/runtime/units.ts";
 import type { PurgeEvent, Scope } from "../../../control-plane/purge/event.ts";
 import { matchingPurges } from "../../../control-plane/purge/matching-purges.ts";
 import { PurgeSet, type Verdict } from "../../../control-plane/purge/purge-set.ts";
@@ -12,6 +11,7 @@ import { mayBePurged, RecentPurgesWriter, scopeHashesOf } from "../../../control
 import { absoluteUrls, EVERYTHING } from "../../../control-plane/purge/scope.ts";
 import { covers, type Vector } from "../../../control-plane/purge/vector.ts";
 import type { PurgeDelta } from "../../../control-plane/purge/wire.ts";
+import { purgeEvent } from "./purge-event.ts";
 
 const PAGE = purgeTarget("https://shop.example/assets/app.js", []);
 const FILE = { ...PAGE, isImmutable: true } as const;
@@ -32,8 +32,7 @@ function eventsOf(purges: readonly Purge[]): PurgeEvent[] {
   const counters: Record<string, number> = {};
   return purges.map(({ scope, hub = HUBS[0], severity = "hard", keepImmutable }) => {
     counters[hub] = (counters[hub] ?? 0) + 1;
-    const logged = { v: 1, dot: { hub, counter: counters[hub] }, at: epochMillis(0), by: "test" } as const;
-    return { ...logged, kind: "purge", scopes: [scope], severity, keepImmutable, requestDigest: "" };
+    return purgeEvent(hub, counters[hub], [scope], { severity, keepImmutable });
   });
 }
 
