@@ -58,10 +58,10 @@ test("monitoring waits for hubs that respond, and a bounded time for those that 
 test("a plain state query sends no messages to other hubs", async () => {
   const network = await met(THREE);
   await network.run(60_000);
-  const before = network.delivered.get("/exchange");
+  const before = network.delivered.get("exchange");
   for (let time = 0; time < 10; time++) {
     network.hub("weur").state();
     await network.run(POLL);
   }
-  expect(network.delivered.get("/exchange")).toBe(before);
+  expect(network.delivered.get("exchange")).toBe(before);
 });
