@@ -51,8 +51,7 @@ describe("changes", () => {
     const network = await met(THREE);
     await change(network, [7]);
     const { hub } = network.hub("weur").changeLog.changes;
-    network.kill("weur");
-    network.start("weur");
+    network.restart("weur");
     await change(network, [8]);
     expect(network.hub("weur").changeLog.changes).toEqual({ hub, count: 2, scopes: [7, 8] });
   });
@@ -61,9 +60,7 @@ describe("changes", () => {
     const network = await met(THREE);
     await change(network, [7]);
     const { hub } = network.hub("weur").changeLog.changes;
-    network.kill("weur");
-    network.site("weur").log.wipe();
-    network.start("weur");
+    network.loseDisk("weur");
     expect(network.hub("weur").changeLog.changes).toEqual({
       hub: expect.not.stringMatching(hub),
       count: 0,
@@ -111,8 +108,7 @@ describe("a change applies", () => {
 
   test("after the leases that the hub has granted before its restart", async () => {
     const network = await leased();
-    network.kill("weur");
-    network.start("weur");
+    network.restart("weur");
     expect(await change(network, [7])).toEqual({ took: 0, appliesAfter: LEASES_EXPIRE_AFTER });
   });
 });

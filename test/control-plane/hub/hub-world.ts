@@ -1,4 +1,5 @@
-// Shared by tests of hubs: three or nine hubs that have joined, and a purge's receipt, refusal, dot and holders.
+// Shared by tests of hubs: three or nine hubs that have joined, their leases, and a purge's receipt,
+// refusal, dot and holders.
 
 import { expect } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
@@ -31,3 +32,16 @@ export const shard = (network: Network, region: RegionId, index: number): FakeSh
   network.site(region).shards.get(index) as FakeShard;
 export const holders = (network: Network, dot: Dot): RegionId[] =>
   [...network.sites].filter(([, site]) => site.log.find(dot) !== undefined).map(([region]) => region);
+
+/** A purge's receipt, as a hub reports it without waiting for a later state. */
+export const readReceipt = async (
+  network: Network,
+  dot: Dot,
+  at: RegionId = "weur",
+  timeoutSeconds = 0,
+): Promise<Receipt> =>
+  receiptOf(await network.finish(network.hub(at).receipt(dot, { wait: "accepted", timeoutSeconds })));
+
+/** The lease that a region's hub now grants to its first shard. */
+export const lease = async (network: Network, region: RegionId): Promise<number | undefined> =>
+  (await network.finish(network.hub(region).sync({ v: 1, shard: 0, isolate: "a", vector: {} }))).leaseMillis;

@@ -385,10 +385,7 @@ describe("hubs between which messages are lost, repeated, reordered and cut", ()
         }
         await network.run(network.random() * 800);
       }
-      network.faults.loss = 0;
-      network.faults.repetition = 0;
-      network.cut.clear();
-      for (const region of regions) if (!network.site(region).up) network.start(region);
+      network.heal();
       await network.run(SETTLING);
       const [first, ...rest] = network.vectors();
       for (const vector of rest) expect(vector, `seed ${seed}`).toEqual(first);

@@ -4,15 +4,8 @@ import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import { roundTrip } from "../../../config/runtime/geo/distance.ts";
 import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
-import { dotOf, met, NINE, receiptOf, refusalOf, THREE } from "./hub-world.ts";
+import { dotOf, lease, met, NINE, readReceipt, receiptOf, refusalOf, THREE } from "./hub-world.ts";
 import { type Network, SETTLING } from "./network.ts";
-
-/** The lease that a region's hub now grants to its first shard. */
-async function lease(network: Network, region: RegionId): Promise<number | undefined> {
-  const vector = {};
-  const response = await network.finish(network.hub(region).sync({ v: 1, shard: 0, isolate: "a", vector }));
-  return response.leaseMillis;
-}
 
 /** Requests leases every second, as a shard with traffic does. Returns how many were granted. */
 async function leasesFor(network: Network, regions: readonly RegionId[], seconds: number): Promise<number> {
@@ -22,16 +15,6 @@ async function leasesFor(network: Network, regions: readonly RegionId[], seconds
     await network.run(1_000);
   }
   return granted;
-}
-
-/** Cuts all links between two groups of regions. */
-function split(network: Network, some: readonly RegionId[], others: readonly RegionId[]): void {
-  for (const one of some) {
-    for (const other of others) {
-      network.cut.add(`${one}>${other}`);
-      network.cut.add(`${other}>${one}`);
-    }
-  }
 }
 
 describe("a lease", () => {
@@ -114,7 +97,7 @@ describe("a lost region", () => {
 
   test("costs no lease if only one hub cannot reach it", async () => {
     const network = await met(THREE);
-    split(network, ["weur"], ["apac"]);
+    network.split(["weur"], ["apac"]);
     expect(await leasesFor(network, THREE, 60)).toBe(60 * THREE.length);
   });
 
@@ -125,12 +108,11 @@ describe("a lost region", () => {
     const refusal = refusalOf(await network.purge("weur"));
     expect(refusal.code).toBe("not-durable");
     await network.run(SETTLING);
-    const receipt = () => network.hub("weur").receipt(dotOf(refusal), { wait: "accepted", timeoutSeconds: 0 });
-    const pending = receiptOf(await network.finish(receipt()));
+    const pending = await readReceipt(network, dotOf(refusal));
     expect([pending.state, pending.completeBy]).toEqual(["partial", undefined]);
     network.start("enam");
     await network.run(SETTLING);
-    expect(receiptOf(await network.finish(receipt())).state).toBe("complete");
+    expect((await readReceipt(network, dotOf(refusal))).state).toBe("complete");
   });
 
   test("accepts purges as soon as it is back", async () => {
@@ -145,17 +127,13 @@ describe("a lost region", () => {
   test("is one of a minority: only the majority of a partitioned network has leases and completes purges", async () => {
     const network = await met(NINE);
     const [few, many] = [NINE.slice(0, 4), NINE.slice(4)];
-    split(network, few, many);
+    network.split(few, many);
     await leasesFor(network, NINE, LIMITS.hearingMillis / 1_000 + 2);
     expect(await leasesFor(network, many, 5)).toBe(5 * many.length);
     expect(await leasesFor(network, few, 5)).toBe(0);
     const [minor, major] = [receiptOf(await network.purge("wnam")), receiptOf(await network.purge("apac"))];
     await network.run(200_000);
-    const later = async (region: RegionId, { id }: { readonly id: string }) =>
-      receiptOf(
-        await network.finish(network.hub(region).receipt(dotOf({ id }), { wait: "accepted", timeoutSeconds: 0 })),
-      );
-    expect((await later("wnam", minor)).state).toBe("partial");
-    expect((await later("apac", major)).state).toBe("complete");
+    expect((await readReceipt(network, dotOf(minor), "wnam")).state).toBe("partial");
+    expect((await readReceipt(network, dotOf(major), "apac")).state).toBe("complete");
   });
 });

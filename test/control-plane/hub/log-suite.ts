@@ -9,23 +9,19 @@ import type { ControlEvent, JoinEvent, PurgeEvent } from "../../../control-plane
 import { HASH_BYTES } from "../../../control-plane/purge/hash-counters.ts";
 import { PURGE_LIMITS } from "../../../control-plane/purge/limits.ts";
 import type { Vector } from "../../../control-plane/purge/vector.ts";
+import { purgeEvent } from "../purge/purge-event.ts";
 
 export interface LogCase {
   readonly name: string;
   run(log: EventLog, reopen: () => EventLog): void;
 }
 
-const purge = (hub: string, counter: number, at: number, more: Partial<PurgeEvent> = {}): PurgeEvent => ({
-  v: 1,
-  kind: "purge",
-  dot: { hub, counter },
-  at: epochMillis(at),
-  severity: "hard",
-  scopes: [{ kind: "tag", tag: `é'"${counter}` }],
-  by: "test",
-  requestDigest: "d",
-  ...more,
-});
+const purge = (hub: string, counter: number, at: number, more: Partial<PurgeEvent> = {}): PurgeEvent =>
+  purgeEvent(hub, counter, [{ kind: "tag", tag: `é'"${counter}` }], {
+    at: epochMillis(at),
+    requestDigest: "d",
+    ...more,
+  });
 const joinEvent = (hub: string): ControlEvent => ({
   v: 1,
   kind: "join",

@@ -4,21 +4,12 @@ import { describe, expect, test } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { Ledger } from "../../../control-plane/hub/log/ledger.ts";
 import { purgeTarget } from "../../../control-plane/purge/purge-target.ts";
-import { dotOf, met, receiptOf, refusalOf, THREE } from "./hub-world.ts";
+import { dotOf, lease, met, readReceipt, receiptOf, refusalOf, THREE } from "./hub-world.ts";
 import { MemoryLog } from "./memory-log.ts";
 import { Network, SETTLING } from "./network.ts";
 
 const FIVE: RegionId[] = ["enam", "weur", "apac", "sam", "oc"];
 const PAGE = purgeTarget("https://site.test/page", []);
-
-const lease = async (network: Network, region: RegionId): Promise<number | undefined> =>
-  (await network.finish(network.hub(region).sync({ v: 1, shard: 0, isolate: "a", vector: {} }))).leaseMillis;
-
-function loseDisk(network: Network, region: RegionId): void {
-  network.kill(region);
-  network.site(region).log.wipe();
-  network.start(region);
-}
 
 /** Whether a region's hub would have its shards drop a response that was fetched when `seen` was known. */
 function isPurged(network: Network, region: RegionId, seen = {}): boolean {
@@ -45,7 +36,7 @@ describe("a hub that has lost its log", () => {
   test("grants no lease and accepts no purge until enough others have responded", async () => {
     const network = await met(THREE);
     network.kill("enam");
-    loseDisk(network, "apac");
+    network.loseDisk("apac");
     expect(await lease(network, "apac")).toBeUndefined();
     expect(refusalOf(await network.purge("apac")).code).toBe("not-joined");
     expect(network.hub("apac").state().joined).toBe(false);
@@ -58,7 +49,7 @@ describe("a hub that has lost its log", () => {
   test("is not heard by others before that", async () => {
     const network = await met(THREE);
     network.kill("enam");
-    loseDisk(network, "apac");
+    network.loseDisk("apac");
     await network.run(60_000);
     expect(await lease(network, "weur")).toBeUndefined();
   });
@@ -66,7 +57,7 @@ describe("a hub that has lost its log", () => {
   test("purges nothing, since the others have all purges", async () => {
     const network = await met(THREE);
     const { vector } = network.hub("weur").state();
-    loseDisk(network, "apac");
+    network.loseDisk("apac");
     await network.run(SETTLING);
     expect(network.hub("apac").state().joined).toBe(true);
     expect(isPurged(network, "apac", vector)).toBe(false);
@@ -75,7 +66,7 @@ describe("a hub that has lost its log", () => {
   test("purges everything everywhere if most hubs have lost their logs", async () => {
     const network = await met(THREE);
     const { vector } = network.hub("enam").state();
-    for (const region of ["weur", "apac"] as const) loseDisk(network, region);
+    for (const region of ["weur", "apac"] as const) network.loseDisk(region);
     await network.run(SETTLING);
     for (const region of THREE) {
       expect(network.hub(region).state().joined).toBe(true);
@@ -94,18 +85,17 @@ describe("a hub that has lost its log", () => {
     only(["weur", "enam"]);
     const dot = dotOf(receiptOf(await network.purge("weur")));
     only(["enam", "apac"]);
-    loseDisk(network, "enam");
+    network.loseDisk("enam");
     await network.run(30_000);
     only(["weur", "apac"]);
     await network.run(120_000);
     expect(network.hub("apac").state().vector[dot.hub]).toBe(dot.counter);
-    const read = () => network.hub("weur").receipt(dot, { wait: "accepted", timeoutSeconds: 0 });
     // Two hubs have it. The other three may grant leases without it.
-    expect(receiptOf(await network.finish(read())).completeBy).toBeUndefined();
+    expect((await readReceipt(network, dot)).completeBy).toBeUndefined();
     only(["enam", "sam"], ["enam", "oc"], ["sam", "oc"]);
     await network.run(120_000);
     expect(await lease(network, "sam")).toBeDefined();
-    expect(receiptOf(await network.finish(read())).state).toBe("partial");
+    expect((await readReceipt(network, dot)).state).toBe("partial");
   });
 });
 

@@ -144,6 +144,33 @@ export class Network {
     site.up = false;
   }
 
+  /** Kills the process, and starts it again with its disk. */
+  restart(region: RegionId): void {
+    this.kill(region);
+    this.start(region);
+  }
+
+  /** Restarts a hub with an empty disk. */
+  loseDisk(region: RegionId): void {
+    this.site(region).log.wipe();
+    this.restart(region);
+  }
+
+  /** Cuts all links between two groups of regions. */
+  split(some: readonly RegionId[], others: readonly RegionId[]): void {
+    for (const one of some) {
+      for (const other of others) this.cut.add(`${one}>${other}`).add(`${other}>${one}`);
+    }
+  }
+
+  /** Ends all faults, restores all links and starts the hubs that are down. */
+  heal(): void {
+    this.faults.loss = 0;
+    this.faults.repetition = 0;
+    this.cut.clear();
+    for (const [region, { up }] of this.sites) if (!up) this.start(region);
+  }
+
   /** Cuts all links of a region, or restores them. */
   isolate(region: RegionId, isCut = true): void {
     for (const other of this.#regions) {

@@ -4,14 +4,11 @@ import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { unreachedExpireAfter } from "../../../control-plane/hub/leases/lease-times.ts";
-import { dotOf, met, receiptOf, refusalOf, THREE } from "./hub-world.ts";
+import { dotOf, lease, met, readReceipt, receiptOf, refusalOf, THREE } from "./hub-world.ts";
 import { Network, SETTLING } from "./network.ts";
 
 const FOUR: RegionId[] = [...THREE, "sam"];
 const FIVE: RegionId[] = [...FOUR, "oc"];
-
-const lease = async (network: Network, region: RegionId): Promise<number | undefined> =>
-  (await network.finish(network.hub(region).sync({ v: 1, shard: 0, isolate: "a", vector: {} }))).leaseMillis;
 
 /** Three hubs, which know nothing of a fourth region. */
 async function threeOfFour(): Promise<Network> {
@@ -66,8 +63,10 @@ describe("a hub with other regions than before", () => {
     expect(await lease(network, "oc")).toBeDefined();
     await network.run((completeBy as number) - network.now);
     expect(await lease(network, "oc")).toBeUndefined();
-    const later = network.hub("enam").receipt(dotOf({ id }), { wait: "accepted", timeoutSeconds: 0 });
-    expect(receiptOf(await network.finish(later))).toMatchObject({ state: "complete", earlierLeasesUntil: completeBy });
+    expect(await readReceipt(network, dotOf({ id }), "enam")).toMatchObject({
+      state: "complete",
+      earlierLeasesUntil: completeBy,
+    });
   });
 
   test("joins without the removed ones if these were the majority", async () => {

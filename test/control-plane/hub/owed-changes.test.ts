@@ -106,8 +106,7 @@ test("changes that wait survive a restart of their hub, and so does the rate lim
   const network = await outage();
   const paths = many(30, "/");
   for (const path of paths) await take(network, [path]);
-  network.kill("weur");
-  network.start("weur");
+  network.restart("weur");
   await network.run(10_000);
   expect(purges(network)).toHaveLength(OWED_BURST);
   network.isolate("apac", false);
@@ -180,8 +179,7 @@ test("a webhook's purge is repeated twice after its last call, also across a res
   await network.run(5_000);
   await take(network, ["/a"], WEBHOOK);
   await network.run(3_000);
-  network.kill("weur");
-  network.start("weur");
+  network.restart("weur");
   await network.run(3 * MINUTE + SETTLING);
   expect(secondsOf(network, "cms")).toEqual([0, 5, 15, 125]);
   expect(network.isIdle).toBe(true);
@@ -230,8 +228,7 @@ test.each([
   [50, [48, 78, 108]],
 ])("of %i saves, ten purge at once, and the others at %j seconds, also across a restart", async (saves, later) => {
   const network = await afterTyping(saves);
-  network.kill("weur");
-  network.start("weur");
+  network.restart("weur");
   await network.run(SETTLING);
   expect(secondsOf(network, "route:site.test")).toEqual([0, 2, 4, 6, 8, 10, 12, 14, 16, 18, ...later]);
   expect(network.isIdle).toBe(true);
@@ -285,8 +282,7 @@ test("a purge names its save, the latest if saves share it, and a later change d
     });
     await network.run(2_000);
   }
-  network.kill("weur");
-  network.start("weur");
+  network.restart("weur");
   await network.run(SETTLING);
   await take(network, ["/a"], EVERYWHERE);
   const reasons = purges(network).map(({ reason }) => reason);

@@ -26,8 +26,7 @@ async function paused(duration: number, regions: readonly RegionId[] = THREE): P
   const requestedAt = network.now;
   await network.finish(network.hub("weur").sync(SYNC));
   await network.run(requestedAt + duration - network.now);
-  network.kill("weur");
-  network.start("weur");
+  network.restart("weur");
   return network;
 }
 

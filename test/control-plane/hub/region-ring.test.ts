@@ -113,13 +113,10 @@ describe("hubs", () => {
     };
     const winner = await settle();
     expect([3, 5]).toContain(winner);
-    network.kill("weur");
-    network.start("weur");
+    network.restart("weur");
     expect(await settle()).toBe(winner);
     // A hub with a new log gets the decision from the others.
-    network.kill("weur");
-    network.site("weur").log.wipe();
-    network.start("weur");
+    network.loseDisk("weur");
     await network.run(30_000);
     expect(await settle()).toBe(winner);
   });
@@ -131,8 +128,7 @@ describe("hubs", () => {
     for (let purge = 0; purge < 20; purge++) await network.purge("weur");
     await network.run(5_000);
     expect(network.hub("weur").state().forgotten?.events).toBeGreaterThan(10);
-    network.kill("weur");
-    network.start("weur");
+    network.restart("weur");
     await network.run(5_000);
     for (let step = 0; step < 2; step++) {
       network.hub("weur").state();

@@ -7,18 +7,11 @@ import { epochMillis } from "../../../../config/runtime/units.ts";
 import { isSameEvent, lacking, sortEvents, withEvents } from "../../../../control-plane/hub/gossip/exchange.ts";
 import type { ControlEvent } from "../../../../control-plane/purge/event.ts";
 import { coversAll, type HubId, type Vector } from "../../../../control-plane/purge/vector.ts";
+import { purgeEvent } from "../../purge/purge-event.ts";
 
 const HUBS = ["enam.aaaa", "oc.bbbb", "weur.cccc"];
-const eventAt = (hub: HubId, counter: number, digest = ""): ControlEvent => ({
-  v: 1,
-  kind: "purge",
-  dot: { hub, counter },
-  at: epochMillis(0),
-  severity: "hard",
-  scopes: [{ kind: "tag", tag: "x".repeat(counter * 10) }],
-  by: "test",
-  requestDigest: digest,
-});
+const eventAt = (hub: HubId, counter: number, digest = ""): ControlEvent =>
+  purgeEvent(hub, counter, [{ kind: "tag", tag: "x".repeat(counter * 10) }], { requestDigest: digest });
 const read = (hub: HubId, after: number, limit: number): ControlEvent[] =>
   Array.from({ length: limit }, (_, index) => eventAt(hub, after + 1 + index));
 /** A log that ends where its vector does. */

@@ -6,6 +6,7 @@ import { LOG_LIMITS } from "../../../../control-plane/hub/log/compaction.ts";
 import { Ledger } from "../../../../control-plane/hub/log/ledger.ts";
 import type { PurgeEvent } from "../../../../control-plane/purge/event.ts";
 import { purgeTarget } from "../../../../control-plane/purge/purge-target.ts";
+import { newPurge } from "../../purge/purge-event.ts";
 import { MemoryLog } from "../memory-log.ts";
 
 const RETENTION = millis(1_000);
@@ -20,7 +21,7 @@ test("a hub's start repeats no import, and loads its hashes only until the reten
   const busy = start(0);
   for (const part of [1, 2]) {
     const scopes = Array.from({ length: 2_500 }, (_, index) => ({ kind: "tag", tag: `p-${part}-${index}` }) as const);
-    busy.append<PurgeEvent>({ kind: "purge", severity: "hard", scopes, by: "test", requestDigest: "" });
+    busy.append<PurgeEvent>(newPurge(scopes));
   }
   expect(log.checkpoint()?.vector).toEqual(busy.vector);
   expect(verdicts(start(RETENTION))).toEqual(["hard", "alive"]);
@@ -35,7 +36,7 @@ test("a hub's start repeats no fold, however small the purge that caused it", ()
   const busy = start();
   for (const length of [2_500, 501]) {
     const scopes = Array.from({ length }, (_, index) => ({ kind: "url", url: `//a.test/${length}-${index}` }) as const);
-    busy.append<PurgeEvent>({ kind: "purge", severity: "hard", scopes, by: "test", requestDigest: "" });
+    busy.append<PurgeEvent>(newPurge(scopes));
   }
   expect([busy.purges.foldWork, start().purges.foldWork]).toEqual([3_001, 0]);
 });

@@ -14,6 +14,7 @@ import type { PurgeEvent } from "../../../../control-plane/purge/event.ts";
 import { PurgeSet } from "../../../../control-plane/purge/purge-set.ts";
 import { purgeTarget } from "../../../../control-plane/purge/purge-target.ts";
 import { covers, type Dot, formatDot, type Vector } from "../../../../control-plane/purge/vector.ts";
+import { newPurge } from "../../purge/purge-event.ts";
 import { dotOf, met, NINE, receiptOf, refusalOf, shard, THREE } from "../hub-world.ts";
 import { MemoryLog } from "../memory-log.ts";
 import { type Network, SETTLING } from "../network.ts";
@@ -67,13 +68,7 @@ describe("a log", () => {
   test("is cut at the next event if its hub stopped before cutting it", () => {
     const log = new MemoryLog();
     const open = (limits: LogLimits) => new Ledger({ log, now: () => epochMillis(1), random: () => 0.5 }, "oc", limits);
-    const purge = {
-      kind: "purge",
-      severity: "hard",
-      scopes: [{ kind: "tag", tag: "a" }],
-      by: "test",
-      requestDigest: "",
-    } as const;
+    const purge = newPurge([{ kind: "tag", tag: "a" }]);
     const before = open({ events: 1_000, bytes: 1_000_000 });
     for (let count = 0; count < 100; count++) before.append<PurgeEvent>(purge);
     const after = open(SHORT);
@@ -91,9 +86,7 @@ describe("a log", () => {
 
   test("keeps replaced hubs, drains and members after their events are dropped", async () => {
     const network = await met(THREE, 1, SHORT);
-    network.kill("apac");
-    network.site("apac").log.wipe();
-    network.start("apac");
+    network.loseDisk("apac");
     await network.run(SETTLING);
     await network.finish(network.hub("weur").drain({ v: 1, region: "enam", drained: true, by: "tester" }));
     await network.run(SETTLING);
@@ -101,8 +94,7 @@ describe("a log", () => {
     await purgeMany(network, THREE, 90);
     await network.run(SETTLING);
     for (const region of THREE) {
-      network.kill(region);
-      network.start(region);
+      network.restart(region);
       const { members, drained, joined } = network.hub(region).state();
       expect(members.map(({ hub }) => hub).sort()).toEqual(before.members.map(({ hub }) => hub).sort());
       expect({ drained, joined }).toEqual({ drained: ["enam"], joined: true });
@@ -178,8 +170,7 @@ describe("a hub that was away", () => {
     expect(network.notes).toHaveLength(1);
     expect(network.notes[0]).toMatchObject({ kind: "emptied", region: "apac" });
     receiptOf(await network.purge("apac"));
-    network.kill("apac");
-    network.start("apac");
+    network.restart("apac");
     expect(network.hub("apac").state().emptied).toEqual(emptied);
     expect(network.hub("weur").state().emptied).toBeUndefined();
   });
@@ -313,10 +304,7 @@ describe("a hub that was away", () => {
 test("two halves of a partitioned network that compact their logs have the same state after it heals", async () => {
   for (let seed = 1; seed <= 8; seed++) {
     const network = await met(FOUR, seed, SHORT);
-    for (const one of ["enam", "weur"]) {
-      for (const other of ["apac", "oc"])
-        for (const link of [`${one}>${other}`, `${other}>${one}`]) network.cut.add(link);
-    }
+    network.split(["enam", "weur"], ["apac", "oc"]);
     const dots = [
       ...(await purgeMany(network, ["enam", "weur"], 50)),
       ...(await purgeMany(network, ["oc", "apac"], 50)),
@@ -392,10 +380,7 @@ test("hubs that lose messages, disks and links while compacting have the same st
       }
       await network.run(network.random() * 400);
     }
-    network.faults.loss = 0;
-    network.faults.repetition = 0;
-    network.cut.clear();
-    for (const region of regions) if (!network.site(region).up) network.start(region);
+    network.heal();
     await network.run(2 * SETTLING);
     const first = network.hub(regions[0] as RegionId).state();
     for (const region of regions) {
@@ -428,7 +413,7 @@ describe("the date of a dropped purge", () => {
     const ledger = new Ledger(ports, "weur", SHORT);
     for (let index = 0; index < 40; index++) {
       now += 1_000;
-      ledger.append<PurgeEvent>({ kind: "purge", severity: "hard", by: "test", requestDigest: "", ...tagged(index) });
+      ledger.append<PurgeEvent>(newPurge(tagged(index).scopes));
     }
     expect(log.find({ hub: ledger.hub, counter: 2 })).toBeUndefined();
     now = 86_400_000;

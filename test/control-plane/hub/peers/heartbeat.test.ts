@@ -22,8 +22,7 @@ async function visited(regions, deployed = {}, touch = async () => undefined) {
 
 /** Whether a visitor gets some lease without waiting, from a hub that has just started. */
 async function isServedAtOnce(network) {
-  network.kill("weur");
-  network.start("weur");
+  network.restart("weur");
   const before = network.now;
   const sync = network.hub("weur").sync({ v: 1, shard: 0, isolate: "a", vector: {}, atOnce: true });
   const { leaseMillis, pending } = await network.finish(sync);

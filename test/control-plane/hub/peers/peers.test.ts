@@ -11,6 +11,7 @@ import { regionSet } from "../../../../control-plane/membership/majority.ts";
 import type { JoinEvent, PurgeEvent } from "../../../../control-plane/purge/event.ts";
 import type { Dot, Vector } from "../../../../control-plane/purge/vector.ts";
 import type { ExchangeRequest, ExchangeResponse } from "../../../../control-plane/purge/wire.ts";
+import { newPurge } from "../../purge/purge-event.ts";
 import { MemoryLog } from "../memory-log.ts";
 
 const REGIONS: readonly RegionId[] = ["weur", "enam", "apac"];
@@ -74,33 +75,29 @@ class World {
   }
 
   purge(): PurgeEvent {
-    return this.ledger.append<PurgeEvent>({
-      kind: "purge",
-      severity: "hard",
-      scopes: [{ kind: "everything" }],
-      by: "t",
-      requestDigest: "",
-    });
+    return this.ledger.append<PurgeEvent>(newPurge([{ kind: "everything" }], "t"));
   }
 
-  /** The state of `region`'s hub, as it reports it. */
-  says(region: RegionId, hub: string, vector: Vector): void {
-    this.peers.receive({ v: 1, from: hub, region, regions: SET, vector, events: [] });
+  /** A message from `region`'s hub: its state, and the events that it sends along. */
+  says(region: RegionId, hub: string, vector: Vector, events: ExchangeRequest["events"] = []): ExchangeResponse {
+    return this.peers.receive({ v: 1, from: hub, region, regions: SET, vector, events });
   }
 
-  join(region: RegionId, hub: string, replaces: readonly string[] = []): JoinEvent {
-    const event = {
-      v: 1,
-      kind: "join",
-      dot: { hub, counter: 1 },
-      at: this.now,
-      region,
-      replaces,
-    } as unknown as JoinEvent;
-    this.peers.receive({ v: 1, from: hub, region, regions: SET, vector: { [hub]: 1 }, events: [event] });
-    return event;
+  joinEvent(region: RegionId, hub: string, replaces: readonly string[] = []): JoinEvent {
+    return { v: 1, kind: "join", dot: { hub, counter: 1 }, at: this.now, region, replaces };
   }
 }
+
+/** The response of a hub that stores every event, and has none of its own. */
+const acceptAll: World["respond"] = (region, request) => ({
+  v: 1,
+  hub: `${region}.one`,
+  region,
+  regions: SET,
+  vector: request.vector,
+  events: [],
+  more: false,
+});
 
 const vectorOf = ({ hub, counter }: Dot): Vector => ({ [hub]: counter });
 const settle = async (): Promise<void> => {
@@ -121,26 +118,12 @@ describe("an event", () => {
   test("does not count as stored at a replaced incarnation, whose log is lost", () => {
     const world = new World();
     const { dot } = world.purge();
-    world.join("enam", "enam.one");
+    world.says("enam", "enam.one", { "enam.one": 1 }, [world.joinEvent("enam", "enam.one")]);
     world.says("enam", "enam.one", { ...vectorOf(dot), "enam.one": 1 });
     expect(world.peers.holds("enam", dot)).toBe(true);
     // Another hub reports the new incarnation first.
-    const join = {
-      v: 1,
-      kind: "join",
-      dot: { hub: "enam.two", counter: 1 },
-      at: world.now,
-      region: "enam",
-      replaces: ["enam.one"],
-    };
-    world.peers.receive({
-      v: 1,
-      from: "apac.one",
-      region: "apac",
-      regions: SET,
-      vector: { "apac.one": 0, "enam.two": 1 },
-      events: [join as unknown as JoinEvent],
-    });
+    const join = world.joinEvent("enam", "enam.two", ["enam.one"]);
+    world.says("apac", "apac.one", { "apac.one": 0, "enam.two": 1 }, [join]);
     expect(world.ledger.replaced.has("enam.one")).toBe(true);
     expect(world.peers.holds("enam", dot)).toBe(false);
     expect(world.peers.isDurable(dot)).toBe(false);
@@ -150,15 +133,7 @@ describe("an event", () => {
 describe("a push", () => {
   test("sends each other hub the new event, and sends it once", async () => {
     const world = new World();
-    world.respond = (region, request) => ({
-      v: 1,
-      hub: `${region}.one`,
-      region,
-      regions: SET,
-      vector: request.vector,
-      events: [],
-      more: false,
-    });
+    world.respond = acceptAll;
     world.purge();
     world.peers.push();
     await settle();
@@ -179,15 +154,7 @@ describe("a push", () => {
     expect(world.peers.isSilent("enam")).toBe(true);
     expect(world.alarmAt).toBeGreaterThan(world.now);
     world.now = epochMillis(world.alarmAt ?? 0);
-    world.respond = (region, request) => ({
-      v: 1,
-      hub: `${region}.one`,
-      region,
-      regions: SET,
-      vector: request.vector,
-      events: [],
-      more: false,
-    });
+    world.respond = acceptAll;
     await world.peers.alarm(1);
     expect(world.peers.holds("enam", dot) && world.peers.holds("apac", dot)).toBe(true);
     expect(world.peers.isSilent("enam")).toBe(false);
@@ -206,14 +173,7 @@ describe("a message from another hub", () => {
       region: "oc",
       by: "t",
     } as const;
-    const response = world.peers.receive({
-      v: 1,
-      from: "enam.one",
-      region: "enam",
-      regions: SET,
-      vector: { "enam.one": 1 },
-      events: [event],
-    });
+    const response = world.says("enam", "enam.one", { "enam.one": 1 }, [event]);
     expect(world.received).toEqual(["drain"]);
     expect(world.ledger.vector["enam.one"]).toBe(1);
     expect(response.events.map((sent) => sent.dot)).toContainEqual(dot);

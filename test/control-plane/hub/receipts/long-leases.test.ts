@@ -14,8 +14,7 @@ import { LONG_LEASE_SHARE } from "../../../../control-plane/hub/leases/long-leas
 import { HUB_LIMITS } from "../../../../control-plane/hub/limits.ts";
 import { CLAIM_RETRY_MILLIS } from "../../../../control-plane/hub/peers/lease-claims.ts";
 import type { VersionCommand } from "../../../../control-plane/hub/rollout/messages.ts";
-import type { Dot } from "../../../../control-plane/purge/vector.ts";
-import { dotOf, met, receiptOf, THREE } from "../hub-world.ts";
+import { dotOf, met, readReceipt, receiptOf, THREE } from "../hub-world.ts";
 import { type Network, SETTLING } from "../network.ts";
 
 const LONG = millis(30_000);
@@ -32,13 +31,8 @@ function deploy(network: Network, longLease: number | undefined, regions: readon
       servesWhenCutOff: false,
       longLease: longLease === undefined ? undefined : millis(longLease),
     });
-    restart(network, region);
+    network.restart(region);
   }
-}
-
-function restart(network: Network, region: RegionId): void {
-  network.kill(region);
-  network.start(region);
 }
 
 /** The length that a shard may grant, once its hub has had time to reach the others. */
@@ -56,9 +50,6 @@ async function leased(): Promise<Network> {
   expect(await permitted(network, "apac")).toBe(LONG);
   return network;
 }
-
-const look = async (network: Network, dot: Dot, at: RegionId = "weur") =>
-  receiptOf(await network.finish(network.hub(at).receipt(dot, { wait: "accepted", timeoutSeconds: 0 })));
 
 /** Purges, and returns how long it takes until the receipt says `complete`. */
 async function untilComplete(network: Network, at: RegionId = "weur"): Promise<number> {
@@ -90,7 +81,7 @@ describe("a purge", () => {
     const network = await leased();
     const dot = dotOf(receiptOf(await network.purge("apac")));
     await network.run(3_000);
-    const first = await look(network, dot, "apac");
+    const first = await readReceipt(network, dot, "apac");
     expect(first).toMatchObject({ state: "accepted", appliedAt: undefined, missing: [] });
     expect(first.edgeLeasesUntil).toBe(first.completeBy);
     expect(first.regions.map(({ state, reason }) => reason ?? state)).toEqual([
@@ -100,11 +91,14 @@ describe("a purge", () => {
     ]);
     while (network.now + 1_000 < (first.completeBy ?? 0)) {
       await network.sync("apac", 0);
-      expect(await look(network, dot, "apac")).toMatchObject({ state: "accepted", completeBy: first.completeBy });
+      expect(await readReceipt(network, dot, "apac")).toMatchObject({
+        state: "accepted",
+        completeBy: first.completeBy,
+      });
       await network.run(700);
     }
     await network.run(1_000);
-    const last = await look(network, dot, "apac");
+    const last = await readReceipt(network, dot, "apac");
     expect(last).toMatchObject({ state: "complete", appliedAt: first.completeBy, edgeLeasesUntil: undefined });
   });
 
@@ -119,10 +113,10 @@ describe("a purge", () => {
     const { id, acceptedAt } = receiptOf(await network.purge("weur"));
     for (let visit = 0; visit < 10; visit += 1) {
       await network.run(12_000);
-      restart(network, "apac");
+      network.restart("apac");
       await network.sync("apac", 0);
     }
-    const { state, appliedAt = 0 } = await look(network, dotOf({ id }));
+    const { state, appliedAt = 0 } = await readReceipt(network, dotOf({ id }));
     expect(state).toBe("complete");
     expect(appliedAt - acceptedAt).toBeGreaterThan(VALID);
     expect(appliedAt - acceptedAt).toBeLessThan(OVER + HUB_LIMITS.leasesNotedMillis + HUB_LIMITS.restartSkewMillis);
@@ -144,7 +138,7 @@ describe("a purge", () => {
       await network.sync("apac", 0);
     }
     network.skew.set("apac", HUB_LIMITS.restartSkewMillis - 1);
-    restart(network, "apac");
+    network.restart("apac");
     expect(await untilComplete(network)).toBeGreaterThan(VALID);
   });
 
@@ -155,16 +149,16 @@ describe("a purge", () => {
     await network.run(3_000);
     await network.sync("apac", 0);
     network.skew.set("apac", HUB_LIMITS.restartSkewMillis - 1);
-    restart(network, "apac");
+    network.restart("apac");
     await network.run(from + VALID - 200 - network.now);
-    expect((await look(network, dot, "apac")).state).toBe("accepted");
+    expect((await readReceipt(network, dot, "apac")).state).toBe("accepted");
   });
 
   test("waits for permits from another isolate, of which the first one remembers nothing", async () => {
     const network = await leased();
     const { memory } = network.site("apac");
     await network.run(OVER);
-    restart(network, "apac");
+    network.restart("apac");
     expect(await permitted(network, "apac")).toBe(LONG);
     network.site("apac").memory = memory;
     network.evict("apac");
@@ -179,9 +173,7 @@ describe("a purge", () => {
 
   test("waits for them at a hub that has lost its log since", async () => {
     const network = await leased();
-    network.kill("weur");
-    network.site("weur").log.wipe();
-    network.start("weur");
+    network.loseDisk("weur");
     await network.run(SETTLING);
     expect(await permitted(network, "apac")).toBe(LONG);
     network.kill("apac");
@@ -245,7 +237,7 @@ describe("a hub permits long leases", () => {
     await network.run(CLAIM_RETRY_MILLIS);
     expect(await permitted(network, "apac")).toBe(LONG);
     network.kill("enam");
-    restart(network, "apac");
+    network.restart("apac");
     expect(await permitted(network, "apac")).toBe(LONG);
   });
 
@@ -255,7 +247,7 @@ describe("a hub permits long leases", () => {
     deploy(network, LONG, ["apac"]);
     const cut = (others: readonly RegionId[]): void => {
       network.cut.clear();
-      for (const other of others) network.cut.add(`apac>${other}`).add(`${other}>apac`);
+      network.split(["apac"], others);
     };
     cut(["enam", "sam", "oc"]);
     await network.sync("apac", 0);

@@ -4,13 +4,12 @@ import { describe, expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import { millis } from "../../../../config/runtime/units.ts";
-import type { Receipt } from "../../../../control-plane/hub/commands.ts";
 import { LEASES_EXPIRE_AFTER, unreachedExpireAfter } from "../../../../control-plane/hub/leases/lease-times.ts";
 import { HUB_LIMITS } from "../../../../control-plane/hub/limits.ts";
 import { parseCursor } from "../../../../control-plane/hub/receipts/purge-list.ts";
 import { AWAIT_LATE_MILLIS, AWAIT_SLICE_MILLIS } from "../../../../control-plane/hub/receipts/receipts.ts";
 import { PurgeSet } from "../../../../control-plane/purge/purge-set.ts";
-import { dotOf, met, receiptOf, refusalOf, shard, THREE } from "../hub-world.ts";
+import { dotOf, met, readReceipt, receiptOf, refusalOf, shard, THREE } from "../hub-world.ts";
 import { SETTLING } from "../network.ts";
 
 describe("a shard", () => {
@@ -96,8 +95,7 @@ describe("a shard", () => {
       for (let second = 1; second <= 8; second++) network.at(second * 1000, () => void network.startPurge("enam"));
       const dot = dotOf(receiptOf(await network.purge("weur")));
       await network.run(LEASES_EXPIRE_AFTER + 500);
-      const pending = network.hub(each.region).receipt(dot, { wait: "accepted", timeoutSeconds: 0 });
-      const { regions } = receiptOf(await network.finish(pending));
+      const { regions } = await readReceipt(network, dot, each.region);
       expect(regions.find(({ region }) => region === each.region)?.appliedAt).toBeDefined();
     },
   );
@@ -145,9 +143,7 @@ describe("a receipt", () => {
     expect((partial.completeBy as number) - partial.acceptedAt).toBeLessThanOrEqual(longest + 200);
     network.start("apac");
     await network.run(SETTLING);
-    const whole = receiptOf(
-      await network.finish(network.hub("enam").receipt(dotOf(partial), { wait: "accepted", timeoutSeconds: 0 })),
-    );
+    const whole = await readReceipt(network, dotOf(partial), "enam");
     expect(whole).toMatchObject({ id: partial.id, state: "complete", missing: [] });
   });
 
@@ -165,18 +161,14 @@ describe("a receipt", () => {
     await network.run(600_000);
     network.kill("apac");
     const { id, acceptedAt } = receiptOf(await network.purge("weur"));
-    const queryReceipt = (): Promise<Receipt> =>
-      network
-        .finish(network.hub("weur").receipt(dotOf({ id }), { wait: "accepted", timeoutSeconds: 0 }))
-        .then(receiptOf);
     const longest = unreachedExpireAfter({});
     while (network.now + 8_000 < acceptedAt + longest) {
       receiptOf(await network.purge("weur", { scopes: [{ kind: "tag", tag: `later ${network.now}` }] }));
       await network.run(1_000);
-      expect((await queryReceipt()).state).toBe("partial");
+      expect((await readReceipt(network, dotOf({ id }))).state).toBe("partial");
     }
     await network.run(9_000);
-    expect(await queryReceipt()).toMatchObject({ state: "complete", missing: ["apac"] });
+    expect(await readReceipt(network, dotOf({ id }))).toMatchObject({ state: "complete", missing: ["apac"] });
   });
 
   test("can be read from a hub that did not have the purge yet, and from none if there is no such purge", async () => {
@@ -216,7 +208,7 @@ describe("a receipt", () => {
 // Found with real processes: one second became six, because a silent region got its own timeout again and again.
 test.each(["applied", "complete"] as const)("a silent region does not delay clients that wait for %s", async (wait) => {
   const network = await met(THREE);
-  for (const region of ["weur", "enam"] as const) network.cut.add(`${region}>apac`).add(`apac>${region}`);
+  network.split(["weur", "enam"], ["apac"]);
   const before = network.now;
   const { state, missing } = receiptOf(await network.purge("weur", { wait, timeoutSeconds: 1 }));
   expect([state, missing]).toEqual(["partial", ["apac"]]);
@@ -229,13 +221,9 @@ describe("a purge that was complete", () => {
     const done = receiptOf(await network.purge("weur", { wait: "complete", timeoutSeconds: 10 }));
     expect(done.state).toBe("complete");
     await network.run(SETTLING);
+    for (const region of THREE) network.restart(region);
     for (const region of THREE) {
-      network.kill(region);
-      network.start(region);
-    }
-    for (const region of THREE) {
-      const pending = network.hub(region).receipt(dotOf(done), { wait: "accepted", timeoutSeconds: 1 });
-      const { state, completeAt, regions } = receiptOf(await network.finish(pending));
+      const { state, completeAt, regions } = await readReceipt(network, dotOf(done), region, 1);
       expect([region, state, completeAt]).toEqual([region, "complete", done.completeAt]);
       expect(regions.map((one) => one.state)).toEqual(["complete", "complete", "complete"]);
     }
@@ -246,13 +234,9 @@ describe("a purge that was complete", () => {
     const network = await met(THREE);
     const accepted = receiptOf(await network.purge("weur"));
     const look = async () => {
-      const pending = network.hub("weur").receipt(dotOf(accepted), { wait: "accepted", timeoutSeconds: 1 });
-      const { state } = receiptOf(await network.finish(pending));
+      const { state } = await readReceipt(network, dotOf(accepted), "weur", 1);
       await network.run(millis(10_000));
-      for (const region of THREE) {
-        network.kill(region);
-        network.start(region);
-      }
+      for (const region of THREE) network.restart(region);
       return state;
     };
     await look();
@@ -265,8 +249,7 @@ describe("a purge that was complete", () => {
     const done = receiptOf(await network.purge("weur", { wait: "complete", timeoutSeconds: 10 }));
     for (const region of THREE) network.kill(region);
     network.start("weur");
-    const pending = network.hub("weur").receipt(dotOf(done), { wait: "accepted", timeoutSeconds: 1 });
-    const { state, completeAt, regions } = receiptOf(await network.finish(pending));
+    const { state, completeAt, regions } = await readReceipt(network, dotOf(done), "weur", 1);
     expect([state, completeAt]).toEqual(["complete", done.completeAt]);
     expect(regions.find(({ region }) => region === "weur")?.state).toBe("complete");
   });

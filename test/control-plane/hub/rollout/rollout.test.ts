@@ -44,6 +44,13 @@ const bad: RequestCounts = { requests: 100, errors: 50, originRequests: 0, origi
 const good: RequestCounts = { requests: 100, errors: 0, originRequests: 0, originErrors: 0 };
 const none: RequestCounts = { requests: 0, errors: 0, originRequests: 0, originErrors: 0 };
 
+/** Hubs that have just begun a canary in weur. Only the other regions have counted requests so far. */
+async function inCanary(): Promise<{ readonly network: Network; readonly id: string }> {
+  const network = await joined();
+  network.counts = { weur: none, enam: good, apac: good };
+  return { network, id: await apply(network, CANARY) };
+}
+
 /** Shards sync for a while, as with traffic. */
 async function serve(network: Network, duration: number): Promise<void> {
   for (let passed = 0; passed < duration; passed += 1_000) {
@@ -72,8 +79,7 @@ describe("a version", () => {
     network.start("apac");
     await network.run(10_000);
     for (const region of REGIONS) await network.sync(region, 0);
-    network.kill("weur");
-    network.start("weur");
+    network.restart("weur");
     expect(used(network)).toEqual([id, id, id]);
     expect(await network.finish(network.hub("apac").version(id))).toMatchObject({ settings: "{}", by: "tester" });
   });
@@ -194,9 +200,7 @@ describe("a version and a deployment", () => {
 
 describe("a canary", () => {
   test("ends in its region alone if errors rise there", async () => {
-    const network = await joined();
-    network.counts = { weur: none, enam: good, apac: good };
-    const id = await apply(network, CANARY);
+    const { network, id } = await inCanary();
     expect(used(network)).toEqual([id, "0", "0"]);
     const refusal = await network.finish(network.hub("apac").rollout.apply(command()));
     expect(refusal).toMatchObject({ code: "trial-under-way" });
@@ -209,9 +213,7 @@ describe("a canary", () => {
   });
 
   test("leads to all regions if they do not", async () => {
-    const network = await joined();
-    network.counts = { weur: none, enam: good, apac: good };
-    const id = await apply(network, CANARY);
+    const { network, id } = await inCanary();
     await serve(network, 5_000);
     network.counts = { ...network.counts, weur: good };
     await serve(network, 5_000);
@@ -226,8 +228,7 @@ describe("a canary", () => {
     network.counts = { weur: good, enam: good, apac: good };
     await apply(network, CANARY);
     await serve(network, 4_000);
-    network.kill("weur");
-    network.start("weur");
+    network.restart("weur");
     expect(network.hub("weur").rollout.state().trial).toMatchObject({ region: "weur" });
     await network.finish(network.hub("apac").rollout.endCanary({ by: "tester", reason: "enough" }));
     await network.run(200);
@@ -235,9 +236,7 @@ describe("a canary", () => {
   });
 
   test("that was ended elsewhere never spreads, although its region has not heard of that", async () => {
-    const network = await joined();
-    network.counts = { weur: none, enam: good, apac: good };
-    await apply(network, CANARY);
+    const { network } = await inCanary();
     await serve(network, 6_000);
     network.counts = { ...network.counts, weur: good };
     network.isolate("weur");
@@ -267,9 +266,7 @@ describe("a canary", () => {
   });
 
   test("that failed in a region without contact returns that region to what the others use by then", async () => {
-    const network = await joined();
-    network.counts = { weur: none, enam: good, apac: good };
-    await apply(network, CANARY);
+    const { network } = await inCanary();
     await serve(network, 2_000);
     network.isolate("weur");
     await network.finish(network.hub("apac").rollout.endCanary({ by: "tester", reason: "enough" }));
@@ -314,9 +311,7 @@ describe("a canary", () => {
   });
 
   test("that has passed is not ended by a hub that has not heard of that", async () => {
-    const network = await joined();
-    network.counts = { weur: none, enam: good, apac: good };
-    const id = await apply(network, CANARY);
+    const { network, id } = await inCanary();
     await serve(network, 6_000);
     network.counts = { ...network.counts, weur: good };
     network.isolate("apac");
