@@ -61,6 +61,8 @@ const sentPurge = (world: Deployment): { scopes: readonly Scope[]; severity: str
 };
 const noPurgeSent = (world: Deployment): boolean => [...world.hubs.values()].every((hub) => hub.commands.length === 0);
 
+const tag = (text: string): Scope => ({ kind: "tag", tag: text });
+
 describe("Cloudflare's purge_cache", () => {
   const url = (text: string): Scope => ({ kind: "url", url: text });
   const prefix = (text: string): Scope => ({ kind: "prefix", prefix: text });
@@ -72,14 +74,7 @@ describe("Cloudflare's purge_cache", () => {
       { files: [{ url: "http://shop.example/a", headers: { "CF-Device-Type": "mobile" } }, "http://shop.example/b"] },
       [url("http://shop.example/a"), url("http://shop.example/b")],
     ],
-    [
-      "tags",
-      { tags: ["a", "b"] },
-      [
-        { kind: "tag", tag: "a" },
-        { kind: "tag", tag: "b" },
-      ],
-    ],
+    ["tags", { tags: ["a", "b"] }, [tag("a"), tag("b")]],
     ["prefixes, which stand for both schemes", { prefixes: ["shop.example/foo"] }, [prefix("//shop.example/foo")]],
     ["a prefix that is a host alone", { prefixes: ["shop.example"] }, [prefix("//shop.example/")]],
     [
@@ -89,14 +84,7 @@ describe("Cloudflare's purge_cache", () => {
     ],
     ["hosts", { hosts: ["shop.example"] }, [{ kind: "host", host: "shop.example" }]],
     ["everything", { purge_everything: true }, [{ kind: "everything" }]],
-    [
-      "lists together",
-      { tags: ["a"], hosts: ["h.example"] },
-      [
-        { kind: "tag", tag: "a" },
-        { kind: "host", host: "h.example" },
-      ],
-    ],
+    ["lists together", { tags: ["a"], hosts: ["h.example"] }, [tag("a"), { kind: "host", host: "h.example" }]],
   ])("accepts %s", async (_what, body, scopes) => {
     const world = await Deployment.start();
     world.meter("weur").ledger.noteTags();
@@ -221,45 +209,21 @@ describe("Cloudflare's purge_cache", () => {
 });
 
 describe("Fastly's calls", () => {
-  const tag = (text: string): Scope => ({ kind: "tag", tag: text });
   const json = { "content-type": "application/json" };
+  const ok = { status: "ok", id: "weur.abcd12.1" };
+  const idByKey = { a: ok.id, b: ok.id };
 
   test.each<[string, Parameters<typeof fastly>[2], readonly Scope[], object]>([
-    ["/service/SU1Z/purge/product-7", {}, [tag("product-7")], { status: "ok", id: "weur.abcd12.1" }],
-    ["/service/SU1Z/purge/a%2Fb", {}, [tag("a/b")], { status: "ok", id: "weur.abcd12.1" }],
-    ["/service/SU1Z/purge/a/b:c", {}, [tag("a/b:c")], { status: "ok", id: "weur.abcd12.1" }],
-    [
-      "/service/SU1Z/purge",
-      { headers: json, body: '{"surrogate_keys":["a","b","a"]}' },
-      [tag("a"), tag("b")],
-      { a: "weur.abcd12.1", b: "weur.abcd12.1" },
-    ],
-    [
-      "/service/SU1Z/purge",
-      { headers: { "surrogate-key": "a  b" } },
-      [tag("a"), tag("b")],
-      { a: "weur.abcd12.1", b: "weur.abcd12.1" },
-    ],
+    ["/service/SU1Z/purge/product-7", {}, [tag("product-7")], ok],
+    ["/service/SU1Z/purge/a%2Fb", {}, [tag("a/b")], ok],
+    ["/service/SU1Z/purge/a/b:c", {}, [tag("a/b:c")], ok],
+    ["/service/SU1Z/purge", { headers: json, body: '{"surrogate_keys":["a","b","a"]}' }, [tag("a"), tag("b")], idByKey],
+    ["/service/SU1Z/purge", { headers: { "surrogate-key": "a  b" } }, [tag("a"), tag("b")], idByKey],
     // A POST without a body arrives like this: with zero bytes and no type.
-    [
-      "/service/SU1Z/purge",
-      { headers: { "surrogate-key": "a b" }, body: "" },
-      [tag("a"), tag("b")],
-      { a: "weur.abcd12.1", b: "weur.abcd12.1" },
-    ],
-    ["/service/SU1Z/purge_all", {}, [{ kind: "everything" }], { status: "ok", id: "weur.abcd12.1" }],
-    [
-      "/purge/shop.example/a?v=2",
-      {},
-      [{ kind: "url", url: "//shop.example/a?v=2" }],
-      { status: "ok", id: "weur.abcd12.1" },
-    ],
-    [
-      "/purge/https://shop.example/a%20b",
-      { method: "PURGE" },
-      [{ kind: "url", url: "//shop.example/a%20b" }],
-      { status: "ok", id: "weur.abcd12.1" },
-    ],
+    ["/service/SU1Z/purge", { headers: { "surrogate-key": "a b" }, body: "" }, [tag("a"), tag("b")], idByKey],
+    ["/service/SU1Z/purge_all", {}, [{ kind: "everything" }], ok],
+    ["/purge/shop.example/a?v=2", {}, [{ kind: "url", url: "//shop.example/a?v=2" }], ok],
+    ["/purge/https://shop.example/a%20b", { method: "PURGE" }, [{ kind: "url", url: "//shop.example/a%20b" }], ok],
   ])("%s %o", async (path, options, scopes, expectedPayload) => {
     const world = await Deployment.start();
     const got = await fastly(world, path, options);

@@ -8,14 +8,7 @@ const stopped = () => ({
   fetch: () => Promise.reject(new Error("Exceeded allowed volume of requests in Durable Objects free tier.")),
 });
 
-const NEW_VERSION = {
-  method: "POST",
-  headers: { "content-type": "application/json" },
-  body: JSON.stringify({
-    origins: { shop: { url: "http://127.0.0.1:8799" } },
-    routes: [{ name: "new", origin: "shop" }],
-  }),
-};
+const NEW_VERSION = { origins: { shop: { url: "http://127.0.0.1:8799" } }, routes: [{ name: "new", origin: "shop" }] };
 
 test("an accepted purge gets its receipt, although a limit stops its refill", async () => {
   const world = await Deployment.start({ meter: stopped });
@@ -38,7 +31,7 @@ test("a version is accepted without the meters, although a limit stops the hubs 
     hub: (region) => (isWritten() ? stopped() : (world.hubs.get(region) ?? expect.unreachable())),
     meter: stopped,
   });
-  const response = await world.request("/v1/config/versions", { ...NEW_VERSION, as: "config" });
+  const response = await world.post("/v1/config/versions", NEW_VERSION, { as: "config" });
   expect([response.status, await response.json()]).toMatchObject([202, { written: expect.any(String) }]);
 });
 
@@ -52,7 +45,7 @@ test("metrics show that the nodes are down, and the list of regions names the li
 
 test("a preview does not take stopped meters for a site without requests", async () => {
   const world = await Deployment.start({ meter: stopped });
-  const response = await world.request("/v1/config/preview", { ...NEW_VERSION, as: "admin" });
+  const response = await world.post("/v1/config/preview", NEW_VERSION, { as: "admin" });
   expect(await response.json()).toMatchObject({ status: 507, code: "daily-limit" });
 });
 

@@ -2,7 +2,6 @@
 
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../config/limits.ts";
-import { sha256 } from "../../../config/runtime/digest.worker.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { TokenRecord } from "../../../control-plane/access/access.ts";
 import { maySee } from "../../../control-plane/access/token-limits.ts";
@@ -12,7 +11,7 @@ import {
   API_SETTLE_WINDOWS,
   PurgeQuota,
 } from "../../../control-plane/api/access/purge-quota.ts";
-import { Deployment, TOKENS } from "./deployment.ts";
+import { Deployment } from "./deployment.ts";
 
 interface Listed {
   readonly purges: readonly { readonly id: string; readonly by: string }[];
@@ -128,9 +127,7 @@ test.each<[string, number]>([
 });
 
 test("a token limited to hosts learns only of those what is stored for a URL", async () => {
-  const hosts = ["shop.example"];
-  const tokens = [{ name: "reader", sha256: await sha256(TOKENS.read), scopes: ["read"], hosts } as const];
-  const deployment = await Deployment.start({ tokens });
+  const deployment = await Deployment.withReaderOf("shop.example");
   const status = async (query: string) =>
     (await deployment.request(`/v1/explain?live=true&url=${query}`, { as: "read" })).status;
   expect(await status("https://bank.example/a")).toBe(403);

@@ -45,39 +45,28 @@ interface Case {
   readonly before?: (world: Deployment) => unknown;
 }
 
-const purge = { method: "post", path: "/v1/purges", target: "/v1/purges", as: "purge" } as const;
-const prefetch = { method: "post", path: "/v1/prefetch", target: "/v1/prefetch", as: "prefetch" } as const;
-const refill = { method: "post", path: "/v1/refills", target: "/v1/refills", as: "purge" } as const;
-const probes = { method: "post", path: "/v1/diagnosis/probes", target: "/v1/diagnosis/probes" } as const;
-const originTimes = { method: "post", path: "/v1/diagnosis/origins", target: "/v1/diagnosis/origins" } as const;
-const shards = {
-  method: "post",
-  path: "/v1/regions/{id}/shards",
-  target: "/v1/regions/weur/shards",
-  as: "regions",
-} as const;
-const tokens = { method: "post", path: "/v1/tokens", target: "/v1/tokens", as: "admin" } as const;
+/** A call of a documented path. The request goes to `target`, which fills in parameters or adds a query. */
+const get = (path: string, target = path) => ({ method: "get", path, target }) as const;
+const post = (path: string, target = path) => ({ method: "post", path, target }) as const;
+
+const purge = { ...post("/v1/purges"), as: "purge" } as const;
+const prefetch = { ...post("/v1/prefetch"), as: "prefetch" } as const;
+const refill = { ...post("/v1/refills"), as: "purge" } as const;
+const probes = post("/v1/diagnosis/probes");
+const originTimes = post("/v1/diagnosis/origins");
+const shards = { ...post("/v1/regions/{id}/shards", "/v1/regions/weur/shards"), as: "regions" } as const;
+const tokens = { ...post("/v1/tokens"), as: "admin" } as const;
 const newToken = { name: "ci", scopes: ["purge"] };
-const hasToken = (world: Deployment) =>
-  world.request("/v1/tokens", {
-    as: "admin",
-    method: "POST",
-    body: JSON.stringify(newToken),
-    headers: { "content-type": "application/json" },
-  });
+const hasToken = (world: Deployment) => world.post("/v1/tokens", newToken, { as: "admin" });
 const ofToken = (action: string) =>
-  ({ method: "post", path: `/v1/tokens/{name}/${action}`, target: `/v1/tokens/ci/${action}`, as: "admin" }) as const;
-const changeOfConfig = { method: "post", as: "config" } as const;
-const apply = { ...changeOfConfig, path: "/v1/config/versions", target: "/v1/config/versions" } as const;
-const preview = { ...changeOfConfig, path: "/v1/config/preview", target: "/v1/config/preview" } as const;
-const rollback = { ...changeOfConfig, path: "/v1/config/rollback", target: "/v1/config/rollback" } as const;
-const explain = {
-  method: "get",
-  path: "/v1/explain",
-  target: "/v1/explain?url=https://a.example/",
-  as: "read",
-} as const;
+  ({ ...post(`/v1/tokens/{name}/${action}`, `/v1/tokens/ci/${action}`), as: "admin" }) as const;
+const apply = { ...post("/v1/config/versions"), as: "config" } as const;
+const preview = { ...post("/v1/config/preview"), as: "config" } as const;
+const rollback = { ...post("/v1/config/rollback"), as: "config" } as const;
+const explain = { ...get("/v1/explain", "/v1/explain?url=https://a.example/"), as: "read" } as const;
 const noHub = (world: Deployment) => [...world.hubs.values()].map((hub) => (hub.mood = "down"));
+const apacDown = (world: Deployment) => (world.hub("apac").mood = "down");
+const hasPurge = (world: Deployment) => world.purge({ tags: ["a"] });
 const explanation = {
   url: "https://a.example/",
   method: "GET",
@@ -107,14 +96,9 @@ const TRACED: TracedResponse = {
 
 const CASES: readonly Case[] = [
   { ...purge, status: 200, body: { tags: ["a"], reason: "r" } },
-  { method: "post", path: "/v1/webhooks/{secret}", target: `/v1/webhooks/${TOKENS.webhook}`, status: 200 },
-  { method: "post", path: "/v1/webhooks/{secret}", target: "/v1/webhooks/guessed", status: 401 },
-  {
-    ...purge,
-    status: 200,
-    body: { everything: true, dryRun: true },
-    before: (world) => (world.hub("apac").mood = "down"),
-  },
+  { ...post("/v1/webhooks/{secret}", `/v1/webhooks/${TOKENS.webhook}`), status: 200 },
+  { ...post("/v1/webhooks/{secret}", "/v1/webhooks/guessed"), status: 401 },
+  { ...purge, status: 200, body: { everything: true, dryRun: true }, before: apacDown },
   { ...purge, status: 202, body: { tags: ["a"], wait: "applied" } },
   {
     ...purge,
@@ -131,64 +115,29 @@ const CASES: readonly Case[] = [
   { ...purge, status: 422, body: { tags: ["a b"] } },
   { ...purge, status: 503, body: { tags: ["a"] }, before: noHub },
   { ...prefetch, status: 200, body: { urls: ["https://a.example/"] } },
-  {
-    ...refill,
-    status: 200,
-    body: { purges: ["weur.abcd12.1"], refill: 9 },
-    before: (world) => world.purge({ tags: ["a"] }),
-  },
+  { ...refill, status: 200, body: { purges: ["weur.abcd12.1"], refill: 9 }, before: hasPurge },
   { ...refill, status: 404, body: { purges: ["weur.abcd12.9"], refill: 9 } },
   { ...refill, status: 422, body: { purges: [], refill: 9 } },
   { ...prefetch, status: 415 },
   { ...prefetch, status: 403, as: "shop", body: { urls: ["https://a.example/"] } },
   { ...prefetch, status: 422, body: {} },
+  { ...get("/v1/purges"), as: "read", status: 200, before: hasPurge },
+  { ...get("/v1/purges", "/v1/purges?limit=x"), as: "read", status: 400 },
+  { ...get("/v1/purges"), as: "read", status: 503, before: noHub },
   {
-    method: "get",
-    path: "/v1/purges",
-    target: "/v1/purges",
-    as: "read",
-    status: 200,
-    before: (world) => world.purge({ tags: ["a"] }),
-  },
-  { method: "get", path: "/v1/purges", target: "/v1/purges?limit=x", as: "read", status: 400 },
-  { method: "get", path: "/v1/purges", target: "/v1/purges", as: "read", status: 503, before: noHub },
-  {
-    method: "get",
-    path: "/v1/purges/{id}",
-    target: "/v1/purges/weur.abcd12.1",
+    ...get("/v1/purges/{id}", "/v1/purges/weur.abcd12.1"),
     as: "read",
     status: 200,
     before: (world) => world.purge({ urls: ["https://a.example/"] }),
   },
-  { method: "get", path: "/v1/purges/{id}", target: "/v1/purges/x", as: "read", status: 404 },
-  {
-    method: "get",
-    path: "/v1/purges/{id}",
-    target: "/v1/purges/weur.abcd12.1",
-    as: "read",
-    status: 503,
-    before: noHub,
-  },
-  {
-    method: "get",
-    path: "/v1/regions",
-    target: "/v1/regions",
-    as: "read",
-    status: 200,
-    before: (world) => (world.hub("apac").mood = "down"),
-  },
-  { method: "get", path: "/v1/regions/{id}", target: "/v1/regions/weur", as: "read", status: 200 },
-  { method: "get", path: "/v1/regions/{id}", target: "/v1/regions/me", as: "read", status: 404 },
-  { method: "post", path: "/v1/regions/{id}/drain", target: "/v1/regions/weur/drain", as: "regions", status: 200 },
-  {
-    method: "post",
-    path: "/v1/regions/{id}/drain",
-    target: "/v1/regions/weur/drain",
-    as: "regions",
-    status: 503,
-    before: noHub,
-  },
-  { method: "post", path: "/v1/regions/{id}/undrain", target: "/v1/regions/weur/undrain", as: "admin", status: 200 },
+  { ...get("/v1/purges/{id}", "/v1/purges/x"), as: "read", status: 404 },
+  { ...get("/v1/purges/{id}", "/v1/purges/weur.abcd12.1"), as: "read", status: 503, before: noHub },
+  { ...get("/v1/regions"), as: "read", status: 200, before: apacDown },
+  { ...get("/v1/regions/{id}", "/v1/regions/weur"), as: "read", status: 200 },
+  { ...get("/v1/regions/{id}", "/v1/regions/me"), as: "read", status: 404 },
+  { ...post("/v1/regions/{id}/drain", "/v1/regions/weur/drain"), as: "regions", status: 200 },
+  { ...post("/v1/regions/{id}/drain", "/v1/regions/weur/drain"), as: "regions", status: 503, before: noHub },
+  { ...post("/v1/regions/{id}/undrain", "/v1/regions/weur/undrain"), as: "admin", status: 200 },
   { ...shards, status: 200, body: { shards: [1, 2] } },
   { ...shards, status: 415 },
   { ...shards, status: 422, body: { shards: 0 } },
@@ -201,73 +150,55 @@ const CASES: readonly Case[] = [
   { ...ofToken("rotate"), status: 404, body: {} },
   { ...ofToken("revoke"), status: 200, before: hasToken },
   { ...ofToken("revoke"), status: 404 },
-  { method: "get", path: "/v1/audit", target: "/v1/audit", as: "audit", status: 200, before: hasToken },
-  { method: "get", path: "/v1/audit", target: "/v1/audit?since=now", as: "audit", status: 400 },
-  { method: "get", path: "/v1/audit", target: "/v1/audit", as: "read", status: 403 },
-  {
-    method: "get",
-    path: "/v1/stats",
-    target: "/v1/stats",
-    as: "read",
-    status: 200,
-    before: (world) => (world.meter("apac").reachable = false),
-  },
+  { ...get("/v1/audit"), as: "audit", status: 200, before: hasToken },
+  { ...get("/v1/audit", "/v1/audit?since=now"), as: "audit", status: 400 },
+  { ...get("/v1/audit"), as: "read", status: 403 },
+  { ...get("/v1/stats"), as: "read", status: 200, before: (world) => (world.meter("apac").reachable = false) },
   { ...explain, status: 200, before: (world) => (world.explained = { kind: "explained", explanation }) },
   { ...explain, status: 400 },
   { ...explain, status: 500, before: (world) => (world.explained = new Error("no")) },
-  { method: "get", path: "/v1/keys", target: "/v1/keys", status: 200 },
-  { method: "get", path: "/v1/health", target: "/v1/health", status: 200 },
-  {
-    method: "get",
-    path: "/v1/diagnosis",
-    target: "/v1/diagnosis",
-    as: "admin",
-    status: 200,
-    before: (world) => (world.hub("apac").mood = "down"),
-  },
-  { method: "get", path: "/v1/diagnosis", target: "/v1/diagnosis", as: "read", status: 403 },
-  { method: "get", path: "/v1/diagnosis/clock", target: "/v1/diagnosis/clock", as: "admin", status: 200 },
+  { ...get("/v1/keys"), status: 200 },
+  { ...get("/v1/health"), status: 200 },
+  { ...get("/v1/diagnosis"), as: "admin", status: 200, before: apacDown },
+  { ...get("/v1/diagnosis"), as: "read", status: 403 },
+  { ...get("/v1/diagnosis/clock"), as: "admin", status: 200 },
   { ...originTimes, as: "admin", status: 200 },
   { ...originTimes, as: "read", status: 403 },
   { ...probes, as: "admin", body: { urls: [] }, status: 200 },
   { ...probes, as: "read", body: { urls: [] }, status: 403 },
-  { method: "get", path: "/v1/traffic", target: "/v1/traffic?hours=1", as: "read", status: 200 },
-  { method: "get", path: "/v1/traffic", target: "/v1/traffic?hours=2", as: "read", status: 400 },
+  { ...get("/v1/traffic", "/v1/traffic?hours=1"), as: "read", status: 200 },
+  { ...get("/v1/traffic", "/v1/traffic?hours=2"), as: "read", status: 400 },
   {
-    method: "get",
-    path: "/v1/top",
-    target: "/v1/top",
+    ...get("/v1/top"),
     as: "read",
     status: 200,
     before: (world) =>
       world.measure("weur", {}, { missed: { "https://a.example/": { requests: 3, causes: { new: 3 }, before: 0 } } }),
   },
   {
-    method: "get",
-    path: "/v1/requests/{id}",
-    target: "/v1/requests/one",
+    ...get("/v1/requests/{id}", "/v1/requests/one"),
     as: "read",
     status: 200,
     before: (world) => (world.meter("apac").traced = [TRACED]),
   },
-  { method: "get", path: "/v1/requests/{id}", target: "/v1/requests/two", as: "read", status: 404 },
-  { method: "get", path: "/v1/requests", target: "/v1/requests", as: "admin", status: 200 },
-  { method: "get", path: "/v1/requests", target: "/v1/requests?groupBy=colour", as: "admin", status: 400 },
-  { method: "get", path: "/v1/tail", target: "/v1/tail", as: "read", status: 200 },
-  { method: "get", path: "/v1/tail", target: "/v1/tail?status=6xx", as: "read", status: 400 },
-  { method: "get", path: "/metrics", target: "/metrics", as: "read", status: 200 },
-  { method: "get", path: "/v1/openapi.json", target: "/v1/openapi.json", status: 200 },
-  { method: "get", path: "/reference", target: "/reference", status: 200 },
-  { method: "get", path: "/", target: "/", status: 200 },
+  { ...get("/v1/requests/{id}", "/v1/requests/two"), as: "read", status: 404 },
+  { ...get("/v1/requests"), as: "admin", status: 200 },
+  { ...get("/v1/requests", "/v1/requests?groupBy=colour"), as: "admin", status: 400 },
+  { ...get("/v1/tail"), as: "read", status: 200 },
+  { ...get("/v1/tail", "/v1/tail?status=6xx"), as: "read", status: 400 },
+  { ...get("/metrics"), as: "read", status: 200 },
+  { ...get("/v1/openapi.json"), status: 200 },
+  { ...get("/reference"), status: 200 },
+  { ...get("/"), status: 200 },
 ];
 
 const SETTINGS = { origins: { shop: { url: "https://b.example" } }, routes: [{ name: "all", origin: "shop" }] };
 const applied = (world: Deployment) => world.request(apply.target, request({ ...apply, body: SETTINGS, status: 202 }));
 const ROLLOUT_CASES: readonly Case[] = [
-  { method: "get", path: "/v1/config", target: "/v1/config", as: "read", status: 200 },
-  { method: "get", path: "/v1/config", target: "/v1/config", as: "purge", status: 403 },
-  { method: "get", path: "/v1/config/versions/{id}", target: "/v1/config/versions/0", as: "read", status: 200 },
-  { method: "get", path: "/v1/config/versions/{id}", target: "/v1/config/versions/x", as: "read", status: 404 },
+  { ...get("/v1/config"), as: "read", status: 200 },
+  { ...get("/v1/config"), as: "purge", status: 403 },
+  { ...get("/v1/config/versions/{id}", "/v1/config/versions/0"), as: "read", status: 200 },
+  { ...get("/v1/config/versions/{id}", "/v1/config/versions/x"), as: "read", status: 404 },
   { ...apply, status: 202, body: { ...SETTINGS, canary: "weur" } },
   { ...apply, status: 403, as: "read", body: SETTINGS },
   { ...apply, status: 409, body: SETTINGS, before: applied },

@@ -6,12 +6,7 @@ import { type PrefetchLine, prefetchLineSchema } from "../../../control-plane/ap
 import { Deployment, type TOKENS } from "./deployment.ts";
 
 const postPrefetch = (world: Deployment, body: unknown, as: keyof typeof TOKENS = "prefetch"): Promise<Response> =>
-  world.request("/v1/prefetch", {
-    as,
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify(body),
-  });
+  world.post("/v1/prefetch", body, { as });
 
 const linesOf = async (response: Response): Promise<PrefetchLine[]> =>
   (await response.text())

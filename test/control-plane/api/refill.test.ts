@@ -99,11 +99,10 @@ test("a region makes twenty requests at a time, and no refiller more than five",
 });
 
 const withToken = async (world: Deployment, rights: object, body: object) => {
-  const post = { method: "POST", headers: { "content-type": "application/json" } };
-  const wanted = JSON.stringify({ name: "editor", scopes: ["purge"], ...rights });
-  const created = await world.request("/v1/tokens", { ...post, as: "admin", body: wanted });
+  const wanted = { name: "editor", scopes: ["purge"], ...rights };
+  const created = await world.post("/v1/tokens", wanted, { as: "admin" });
   const { secret: bearer } = (await created.json()) as { secret: string };
-  const response = await world.request("/v1/purges", { ...post, bearer, body: JSON.stringify(body) });
+  const response = await world.post("/v1/purges", body, { bearer });
   return receiptSchema.parse(await response.json()).refill;
 };
 
@@ -174,9 +173,7 @@ test("a refill on a deployment says for how long before its purge it may not kno
   const { id, refill } = await purged(world, { everything: true, refill: 1 });
   expect(refill?.uncountedSeconds).toBe(30);
   world.time = epochMillis(world.time + 30_000);
-  const body = JSON.stringify({ purges: [id], refill: 1 });
-  const headers = { "content-type": "application/json" };
-  const later = await (await world.request("/v1/refills", { as: "purge", method: "POST", headers, body })).json();
+  const later = await (await world.post("/v1/refills", { purges: [id], refill: 1 }, { as: "purge" })).json();
   expect(later).toMatchObject({ warm: 1 });
   expect(later).not.toHaveProperty("uncountedSeconds");
   expect((await purged(await site(), { everything: true, refill: 1 })).refill).not.toHaveProperty("uncountedSeconds");

@@ -11,12 +11,7 @@ const DAY_SECONDS = 86_400;
 const CMS = { name: "cms", scopes: ["webhook"], hosts: ["shop.example"] };
 
 const post = (world: Deployment, path: string, body: object, as: keyof typeof TOKENS = "admin") =>
-  world.request(path, {
-    as,
-    method: "POST",
-    body: JSON.stringify(body),
-    headers: { "content-type": "application/json" },
-  });
+  world.post(path, body, { as });
 
 async function withWebhook(settings = {}) {
   const world = await Deployment.start();

@@ -17,22 +17,20 @@ async function entries(world: Deployment, who: ApiRequest = { as: "audit" }): Pr
   const response = await world.request("/v1/audit", who);
   return ((await response.json()) as { readonly entries: readonly Entry[] }).entries;
 }
-const json = (body: unknown) =>
-  ({ method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) }) as const;
 
 test("a command carries its requester's name and the address that the platform reports", async () => {
   const world = await Deployment.start({ localMode: false });
-  const headers = { "content-type": "application/json", "cf-connecting-ip": "203.0.113.7" };
-  await world.request("/v1/purges", { ...json({ tags: ["a"] }), headers, as: "purge" });
+  const headers = { "cf-connecting-ip": "203.0.113.7" };
+  await world.post("/v1/purges", { tags: ["a"] }, { headers, as: "purge" });
   expect(world.hub("weur").commands).toMatchObject([{ by: "purge", client: "203.0.113.7" }]);
-  await world.request("/v1/tokens", { ...json({ name: "ci", scopes: ["read"] }), headers, as: "admin" });
+  await world.post("/v1/tokens", { name: "ci", scopes: ["read"] }, { headers, as: "admin" });
   expect(await entries(world)).toMatchObject([{ by: "admin", client: "203.0.113.7", action: "token" }]);
 });
 
 test("a local client cannot invent its address", async () => {
   const world = await Deployment.start();
-  const headers = { "content-type": "application/json", "cf-connecting-ip": "203.0.113.7" };
-  await world.request("/v1/purges", { ...json({ tags: ["a"] }), headers, as: "purge" });
+  const headers = { "cf-connecting-ip": "203.0.113.7" };
+  await world.post("/v1/purges", { tags: ["a"] }, { headers, as: "purge" });
   expect(world.hub("weur").commands[0]).not.toHaveProperty("client");
 });
 
@@ -41,7 +39,7 @@ test("refused requests are logged with their token's name, if it is valid, and w
   await world.request("/v1/stats?key=s3cret", { as: "purge" });
   await world.request("/v1/stats", { bearer: "guess-guess-guess" });
   await world.request("/v1/stats");
-  await world.request("/client/v4/zones/z/purge_cache", { ...json({ tags: ["a"] }), as: "read" });
+  await world.post("/client/v4/zones/z/purge_cache", { tags: ["a"] }, { as: "read" });
   expect(await entries(world)).toEqual([
     expect.objectContaining({ by: "read", action: "POST /client/v4/zones/z/purge_cache", outcome: "403" }),
     expect.not.objectContaining({ by: expect.anything() }),
@@ -64,8 +62,7 @@ test("a flood of refused requests costs few entries and few requests to hubs", a
 
 test("a prefetch that cannot be logged does not begin", async () => {
   const world = await Deployment.start();
-  const prefetchUrl = () =>
-    world.request("/v1/prefetch", { ...json({ urls: ["https://a.example/"] }), as: "prefetch" });
+  const prefetchUrl = () => world.post("/v1/prefetch", { urls: ["https://a.example/"] }, { as: "prefetch" });
   await (await prefetchUrl()).text();
   expect(await entries(world)).toMatchObject([{ by: "prefetch", action: "prefetch", outcome: "started" }]);
   const before = world.prefetched.length;
@@ -77,7 +74,7 @@ test("a prefetch that cannot be logged does not begin", async () => {
 test("a limited token sees only its own entries", async () => {
   const world = await Deployment.start();
   const limited = { name: "shopper", scopes: ["audit"], hosts: ["shop.example"] };
-  const response = await world.request("/v1/tokens", { ...json(limited), as: "admin" });
+  const response = await world.post("/v1/tokens", limited, { as: "admin" });
   const { secret } = (await response.json()) as { readonly secret: string };
   await world.request("/v1/stats", { bearer: secret });
   expect(await entries(world, { bearer: secret })).toMatchObject([{ by: "shopper", outcome: "scope-missing" }]);
@@ -86,9 +83,9 @@ test("a limited token sees only its own entries", async () => {
 
 test("a refused purge's entry says what was tried, without queries", async () => {
   const world = await Deployment.start();
-  await world.request("/v1/purges", { ...json({ everything: true }), as: "read" });
-  await world.request("/v1/purges", { ...json({ urls: ["https://a.example/b?key=s3cret"] }), as: "read" });
-  await world.request("/v1/purges", { ...json({ tags: ["a"] }), bearer: "guess-guess-guess" });
+  await world.post("/v1/purges", { everything: true }, { as: "read" });
+  await world.post("/v1/purges", { urls: ["https://a.example/b?key=s3cret"] }, { as: "read" });
+  await world.post("/v1/purges", { tags: ["a"] }, { bearer: "guess-guess-guess" });
   expect(await entries(world)).toMatchObject([
     { action: "POST /v1/purges", about: [] },
     { by: "read", outcome: "scope-missing", about: ["https://a.example/b?..."], of: 1 },
@@ -98,7 +95,7 @@ test("a refused purge's entry says what was tried, without queries", async () =>
 
 test("refused purges are not counted on the entry of a refused read", async () => {
   const world = await Deployment.start();
-  for (let count = 0; count < 50; count++) await world.request("/v1/purges", { ...json({ tags: ["a"] }), as: "read" });
+  for (let count = 0; count < 50; count++) await world.post("/v1/purges", { tags: ["a"] }, { as: "read" });
   await world.request("/v1/audit", { as: "read" });
   expect((await entries(world))[0]).toMatchObject({ action: "GET /v1/audit", count: 1 });
 });

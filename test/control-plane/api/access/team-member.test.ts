@@ -4,11 +4,11 @@
 import { exportJWK, generateKeyPair, type JWTPayload, SignJWT } from "jose";
 import { beforeAll, expect, test } from "vitest";
 import { TokenChecker } from "../../../../config/runtime/http/json-web-token.worker.ts";
-import { validate } from "../../../../config/schema/validate.ts";
+import { validConfig } from "../../../config/schema/valid-config.ts";
 import { Deployment, TOKENS } from "../deployment.ts";
 
 const TEAM = "https://ops.cloudflareaccess.com";
-const config = validate({
+const config = validConfig({
   origins: { shop: { url: "http://127.0.0.1:8799" } },
   regions: { enam: {}, weur: {}, apac: {} },
   routes: [{ name: "all", origin: "shop" }],
@@ -29,7 +29,6 @@ beforeAll(async () => {
 });
 
 async function start(): Promise<Deployment> {
-  if (config.kind === "invalid") throw new Error(JSON.stringify(config.errors));
   const requests: string[] = [];
   const checker = new TokenChecker(
     async (url) => {
@@ -39,7 +38,7 @@ async function start(): Promise<Deployment> {
     },
     () => Date.parse("2026-11-20T10:15:00Z"),
   );
-  return Deployment.start({ config: config.config, checkToken: (token, issuer) => checker.check(token, issuer) });
+  return Deployment.start({ config, checkToken: (token, issuer) => checker.check(token, issuer) });
 }
 
 const assertion = (claims: JWTPayload): Promise<string> =>
@@ -102,8 +101,7 @@ test("a page of another site cannot change anything with a person's session", as
 });
 
 test("while the keys cannot be fetched, the response calls for a retry and not for another token", async () => {
-  if (config.kind === "invalid") throw new Error(JSON.stringify(config.errors));
-  const world = await Deployment.start({ config: config.config, checkToken: async () => ({ kind: "no-keys" }) });
+  const world = await Deployment.start({ config, checkToken: async () => ({ kind: "no-keys" }) });
   const { status, headers } = await world.request("/v1/top", { headers: { "cf-access-jwt-assertion": "a.b.c" } });
   expect([status, headers.get("retry-after"), headers.get("www-authenticate")]).toEqual([503, "1", null]);
 });

@@ -190,12 +190,7 @@ const buckets = (filled: Record<number, number>): number[] =>
 test("a region's shards can be changed by their number or by weights, and a change under way is shown", async () => {
   const world = await Deployment.start();
   const change = (shards: unknown, region = "weur") =>
-    world.request(`/v1/regions/${region}/shards`, {
-      as: "regions",
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ shards }),
-    });
+    world.post(`/v1/regions/${region}/shards`, { shards }, { as: "regions" });
   expect(await bodyOf(await change(3))).toMatchObject({ id: "weur", shards: 2, ring: { next: [1, 1, 1] } });
   expect(await bodyOf(await change([1, 0, 2]))).toMatchObject({ ring: { weights: [1, 2], next: [1, 0, 2] } });
   expect((await change([0, 0])).status).toBe(422);

@@ -1,13 +1,12 @@
 // GET /v1/tail: lines of all regions, silent regions, the end of a stream, and tokens that are limited to hosts.
 
 import { expect, test } from "vitest";
-import { sha256 } from "../../../../config/runtime/digest.worker.ts";
 import type { RegionId } from "../../../../config/runtime/geo/regions.ts";
 import type { TailLine } from "../../../../config/runtime/metrics/tail.ts";
 import { millis } from "../../../../config/runtime/units.ts";
 import { tailLineSchema } from "../../../../control-plane/api/observe/tail.ts";
 import { jsonLines } from "../../../fixtures/json-lines.ts";
-import { Deployment, REGIONS_OF_TEST, TOKENS } from "../deployment.ts";
+import { Deployment, REGIONS_OF_TEST } from "../deployment.ts";
 
 const line = (world: Deployment, host: string, over: Partial<TailLine> = {}): TailLine => ({
   at: world.time,
@@ -82,9 +81,7 @@ test("no meter is queried any more once the listener has disconnected", async ()
 });
 
 test("a token limited to hosts sees only their requests", async () => {
-  const hosts = ["shop.example", "*.shop.example"];
-  const tokens = [{ name: "reader", sha256: await sha256(TOKENS.read), scopes: ["read"], hosts } as const];
-  const world = await Deployment.start({ tokens });
+  const world = await Deployment.withReaderOf("shop.example", "*.shop.example");
   expect((await world.request("/v1/tail?host=shop.example,bank.example", { as: "read" })).status).toBe(403);
   const seen: string[] = [];
   for await (const event of linesOf(await world.request("/v1/tail", { as: "read" }))) {

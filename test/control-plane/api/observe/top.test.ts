@@ -1,13 +1,12 @@
 // GET /v1/top: the lists of all regions together, in order, with causes in words.
 
 import { expect, test } from "vitest";
-import { sha256 } from "../../../../config/runtime/digest.worker.ts";
 import { explainCause } from "../../../../config/runtime/explain/causes.ts";
 import type { TopCounts } from "../../../../config/runtime/metrics/push-schemas.ts";
 import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
 import type { TopsResponse } from "../../../../control-plane/api/observe/top.ts";
 import { FAILURES } from "../../../../origin/failure.ts";
-import { Deployment, TOKENS } from "../deployment.ts";
+import { Deployment } from "../deployment.ts";
 
 const counts = (requests: number, causes: Record<string, number> = {}): TopCounts => ({ requests, causes, before: 0 });
 
@@ -54,10 +53,7 @@ test("each reason why an origin gives no response has words and advice", () => {
 });
 
 test("a token limited to hosts sees their URLs, and neither routes nor tags", async () => {
-  const tokens = [
-    { name: "reader", sha256: await sha256(TOKENS.read), scopes: ["read"], hosts: ["shop.example"] } as const,
-  ];
-  const world = await Deployment.start({ tokens });
+  const world = await Deployment.withReaderOf("shop.example");
   const urls = { "https://shop.example/a": counts(1), "https://bank.example/b": counts(2) };
   world.measure("weur", {}, { urls, missed: urls, routes: { all: counts(3) }, tags: { a: counts(3) } });
   const response = await tops(world);
@@ -82,13 +78,7 @@ test("a cause is explained in words, even one that is not in the list", () => {
 });
 
 test("refused purges are listed with their remedy, and a limited token sees only its own hosts'", async () => {
-  const limited = {
-    name: "shop",
-    sha256: await sha256(TOKENS.read),
-    scopes: ["read"],
-    hosts: ["shop.example"],
-  } as const;
-  const world = await Deployment.start({ tokens: [limited] });
+  const world = await Deployment.withReaderOf("shop.example");
   expect(await tops(world)).not.toHaveProperty("refusedPurges");
   const once = counts(1, { "purge-not-here": 1 });
   world.measure("weur", {}, { refused: { "BAN https://shop.example/": once, "PURGE https://other.example/": once } });
@@ -108,8 +98,7 @@ test("the cookies of all regions are added up before they are classified, and a 
     { name: "a", verdict: "mixed" },
     { name: "b", verdict: "harmless" },
   ]);
-  const limited = { name: "shop", sha256: await sha256(TOKENS.read), scopes: ["read"], hosts: ["a.example"] } as const;
-  const response = await measured(await Deployment.start({ tokens: [limited] }));
+  const response = await measured(await Deployment.withReaderOf("a.example"));
   expect(response).not.toHaveProperty("cookies");
 });
 
@@ -135,13 +124,7 @@ test("the misses of all regions get advice, but not for a limited token or a ref
   expect(await explained({ edgeAnswer: { status: 403, reason: "not-allowed", text: "" } })).not.toHaveProperty(
     "advice",
   );
-  const limited = {
-    name: "shop",
-    sha256: await sha256(TOKENS.read),
-    scopes: ["read"],
-    hosts: ["shop.example"],
-  } as const;
-  expect(await measured(await Deployment.start({ tokens: [limited] }))).not.toHaveProperty("advice");
+  expect(await measured(await Deployment.withReaderOf("shop.example"))).not.toHaveProperty("advice");
 });
 
 test("only an admin sees a signed link's signature, and the masked URL cannot be purged", async () => {
@@ -151,17 +134,14 @@ test("only an admin sees a signed link's signature, and the masked URL cannot be
   const nameFor = async (as: string) => (await (await world.request("/v1/top", { as })).json()).urls[0].name;
   const masked = "https://shop.example/manual.pdf?page=2&sig=…";
   expect([await nameFor("admin"), await nameFor("read")]).toEqual([link, masked]);
-  const body = JSON.stringify({ urls: [masked] });
-  const purge = { method: "POST", headers: { "content-type": "application/json" }, body, as: "admin" };
-  const refusal = await world.request("/v1/purges", purge);
+  const refusal = await world.purge({ urls: [masked] }, "admin");
   expect([refusal.status, await refusal.text()]).toEqual([422, expect.stringContaining("is masked")]);
 });
 
 test("a token with the scope metrics reads /metrics and no URL", async () => {
   const world = await Deployment.start();
-  const body = JSON.stringify({ name: "prometheus", scopes: ["metrics"] });
-  const creation = { method: "POST", headers: { "content-type": "application/json" }, body, as: "admin" };
-  const { secret: bearer } = await (await world.request("/v1/tokens", creation)).json();
+  const creation = await world.post("/v1/tokens", { name: "prometheus", scopes: ["metrics"] }, { as: "admin" });
+  const { secret: bearer } = await creation.json();
   const statuses = {};
   for (const path of ["/metrics", "/v1/top", "/v1/traffic", "/v1/purges"])
     statuses[path] = (await world.request(path, { bearer })).status;

@@ -1,12 +1,11 @@
 // GET /v1/traffic: all regions together, as totals, as a series without gaps, and by URL.
 
 import { expect, test } from "vitest";
-import { sha256 } from "../../../../config/runtime/digest.worker.ts";
 import type { TopCounts } from "../../../../config/runtime/metrics/push-schemas.ts";
 import { PATH_CHARACTERS } from "../../../../config/runtime/metrics/tops.ts";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import type { TrafficResponse } from "../../../../control-plane/api/observe/traffic.ts";
-import { Deployment, TOKENS } from "../deployment.ts";
+import { Deployment } from "../deployment.ts";
 
 const traffic = async (world: Deployment): Promise<TrafficResponse> =>
   (await (await world.request("/v1/traffic", { as: "read" })).json()) as TrafficResponse;
@@ -115,13 +114,7 @@ test("the site is the host with the most requests that succeeded", async () => {
 });
 
 test("a token limited to hosts learns of no other host's URLs", async () => {
-  const reader = {
-    name: "reader",
-    sha256: await sha256(TOKENS.read),
-    scopes: ["read"],
-    hosts: ["shop.example"],
-  } as const;
-  const world = await Deployment.start({ tokens: [reader] });
+  const world = await Deployment.withReaderOf("shop.example");
   const paths = { "https://shop.example/a?": counts(world, 1), "https://bank.example/b": counts(world, 2) };
   world.measure("weur", {}, { paths, failures: paths });
   const response = await traffic(world);

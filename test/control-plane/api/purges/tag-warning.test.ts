@@ -53,9 +53,7 @@ test.each([
 test("a dry run and Cloudflare's call warn too, and a purge without tags does not", async () => {
   const world = await Deployment.start();
   expect(await warningsOf(world.purge({ ...BY_TAG, dryRun: true }))).toEqual(WARNED);
-  const headers = { "content-type": "application/json" };
-  const init = { as: "purge", method: "POST", headers, body: JSON.stringify(BY_TAG) } as const;
-  const body = await (await world.request("/client/v4/zones/any/purge_cache", init)).json();
+  const body = await (await world.post("/client/v4/zones/any/purge_cache", BY_TAG, { as: "purge" })).json();
   expect(body).toMatchObject({ success: true, messages: [{ message: expect.stringContaining("Surrogate-Key") }] });
   expect(await warningsOf(world.purge({ urls: ["https://shop.example/a"] }))).toBeUndefined();
 });

@@ -12,8 +12,7 @@ const block = { access: { deny: { countries: ["AQ"] } } };
 const blocked = { origins, routes: [{ ...all, actions: block }] };
 
 async function post(deployment: Deployment, path: string, body: object) {
-  const sent = { method: "POST", body: JSON.stringify(body), headers: { "content-type": "application/json" } };
-  const response = await deployment.request(`/v1/config/${path}`, { as: "config", ...sent });
+  const response = await deployment.post(`/v1/config/${path}`, body, { as: "config" });
   return { status: response.status, body: await response.json() };
 }
 

@@ -12,9 +12,7 @@ async function originsIn(deployment: Deployment): Promise<string[] | undefined> 
 
 async function moveOrigin(deployment: Deployment): Promise<void> {
   const settings = { origins: { moved: { url: "https://moved.example" } }, routes: [{ name: "all", origin: "moved" }] };
-  const body = JSON.stringify({ ...settings, canary: "none" });
-  const headers = { "content-type": "application/json" };
-  await deployment.request("/v1/config/versions", { as: "config", method: "POST", body, headers });
+  await deployment.post("/v1/config/versions", { ...settings, canary: "none" }, { as: "config" });
 }
 
 test("the paths of misses follow an applied version, which is read from a hub only once", async () => {

@@ -4,17 +4,11 @@ import { expect, test } from "vitest";
 import { Deployment } from "../deployment.ts";
 
 const routes = [{ name: "all", origin: "shop" }];
-const headers = { "content-type": "application/json" };
 
 async function started() {
   const deployment = await Deployment.start();
   const post = async (path: string, body: object) => {
-    const response = await deployment.request(path, {
-      as: "config",
-      method: "POST",
-      body: JSON.stringify(body),
-      headers,
-    });
+    const response = await deployment.post(path, body, { as: "config" });
     return { status: response.status, body: (await response.json()) as Record<string, unknown> };
   };
   const apply = async (host: string, canary: string): Promise<string> => {

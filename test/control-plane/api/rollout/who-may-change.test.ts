@@ -22,18 +22,15 @@ test("a token limited to some hosts changes no routes or origins, because those 
 
 test("a version's comment is one line, because the audit log shows it", async () => {
   const deployment = await Deployment.start();
-  const body = JSON.stringify({ ...SETTINGS, comment: "a\n2026-12-01 admin" });
-  const headers = { "content-type": "application/json" };
-  const response = await deployment.request("/v1/config/versions", { as: "config", method: "POST", body, headers });
+  const body = { ...SETTINGS, comment: "a\n2026-12-01 admin" };
+  const response = await deployment.post("/v1/config/versions", body, { as: "config" });
   expect([response.status, await response.json()]).toMatchObject([422, { errors: [{ pointer: "/comment" }] }]);
 });
 
 test("a version is tried only in a region of the deployment", async () => {
   const deployment = await Deployment.start();
   const apply = async (canary: string) => {
-    const body = JSON.stringify({ ...SETTINGS, canary });
-    const headers = { "content-type": "application/json" };
-    const response = await deployment.request("/v1/config/versions", { as: "config", method: "POST", body, headers });
+    const response = await deployment.post("/v1/config/versions", { ...SETTINGS, canary }, { as: "config" });
     return [response.status, await response.json()];
   };
   expect(await apply("oc")).toMatchObject([422, { errors: [{ pointer: "/canary" }] }]);
