@@ -1,9 +1,8 @@
 // What the page asks before a purge or a drain.
 
 import { expect, it } from "vitest";
-import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
-import type { Region } from "../../../control-plane/dashboard/model.ts";
 import { isBroad, wordingOf } from "../../../control-plane/dashboard/questions.ts";
+import { region } from "./samples.ts";
 
 it.each([
   [{ everything: true }, "Purge everything?"],
@@ -17,15 +16,6 @@ it.each([
 
 it("does not ask before a purge of URLs and tags", () => {
   expect(isBroad({ urls: ["https://a.example/"], tags: ["tea"] })).toBe(false);
-});
-
-const region = (id: RegionId, more: Partial<Region> = {}): Region => ({
-  id,
-  ...REGIONS[id],
-  status: "up",
-  drained: false,
-  shards: 1,
-  ...more,
 });
 
 it.each([

@@ -4,22 +4,11 @@ import { describe, expect, it } from "vitest";
 import type { LostRegion, Purge, Region } from "../../../control-plane/dashboard/model.ts";
 import { meaningOf, timelineOf, withProgress } from "../../../control-plane/dashboard/receipt.ts";
 import { addressOf, linkToReceipt } from "../../../control-plane/dashboard/views.ts";
+import { NO_SCOPES, purgeOf } from "./samples.ts";
 
 const instantAt = (delay: number): string => new Date(10_000 + delay).toISOString();
-const scopes = { urls: [], prefixes: [], tags: ["tea", "coffee"], hosts: [], everything: false };
-const purge = (changes: Partial<Purge> = {}): Purge => ({
-  id: "weur.aaaa.1",
-  state: "accepted",
-  soft: false,
-  scopes,
-  by: "admin",
-  acceptedAt: instantAt(0),
-  hub: "weur",
-  regions: [],
-  missing: [],
-  signature: { alg: "EdDSA", kid: "k", value: "whole" },
-  ...changes,
-});
+const scopes = { ...NO_SCOPES, tags: ["tea", "coffee"] };
+const purge = (changes: Partial<Purge> = {}): Purge => purgeOf({ scopes, acceptedAt: instantAt(0), ...changes });
 
 it("has an address that names the view below it, and no second dialog", () => {
   expect(addressOf(linkToReceipt("weur.aaaa.1", "site"))).toEqual({ view: "site", receipt: "weur.aaaa.1" });

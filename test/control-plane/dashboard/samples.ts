@@ -1,11 +1,13 @@
-// Responses of `GET /v1/stats` for tests of what the page derives from them: a few counters of a few regions, and
-// spans.
+// The API's responses, for tests of what the page derives from them: regions, purges, a few counters of a few regions,
+// and spans.
 
-import type { RegionId } from "../../../config/runtime/geo/regions.ts";
-import type { RegionReport, Sample, Span } from "../../../control-plane/dashboard/model.ts";
+import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
+import type { Purge, Region, RegionReport, Sample, Span } from "../../../control-plane/dashboard/model.ts";
 import type { RateTotals } from "../../../control-plane/dashboard/rates.ts";
 
 const iso = (at: number): string => new Date(at).toISOString();
+
+export const NO_SCOPES = { urls: [], prefixes: [], tags: [], hosts: [], everything: false };
 
 const EMPTY = {
   requests: 0,
@@ -62,4 +64,29 @@ export const spanOf = (at: number, requests: number, hitRatio: number | null = n
   clientBytes: 0,
   originRequests: requests / 10,
   originFailures: 0,
+});
+
+/** A region that is up. */
+export const region = (id: RegionId, change: Partial<Region> = {}): Region => ({
+  id,
+  ...REGIONS[id],
+  status: "up",
+  drained: false,
+  shards: 4,
+  ...change,
+});
+
+/** The receipt of a hard purge that weur has accepted at the time 0, and that has no scopes. */
+export const purgeOf = (change: Partial<Purge> = {}): Purge => ({
+  id: "weur.aaaa.1",
+  state: "accepted",
+  soft: false,
+  scopes: NO_SCOPES,
+  by: "admin",
+  acceptedAt: iso(0),
+  hub: "weur",
+  regions: [],
+  missing: [],
+  signature: { alg: "EdDSA", kid: "k", value: "v" },
+  ...change,
 });

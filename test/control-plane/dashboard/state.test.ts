@@ -1,49 +1,37 @@
 // The page's state: each test is a sequence of actions and the expected view.
 
 import { describe, expect, it } from "vitest";
-import { REGIONS } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { DryRun, PageProblem, Purge, Region, RegionList, Sample } from "../../../control-plane/dashboard/model.ts";
 import { selectionOf } from "../../../control-plane/dashboard/selection.ts";
 import { type Action, alertsIn, type PageState, reduce, SIGNED_OUT } from "../../../control-plane/dashboard/state.ts";
 import type { Address } from "../../../control-plane/dashboard/views.ts";
-import { countersOf, sampleOf } from "./samples.ts";
+import { countersOf, NO_SCOPES, purgeOf, region, sampleOf } from "./samples.ts";
 
 const problem: PageProblem = { status: 503, title: "No hub can be reached", errors: [] };
-const region = (counter: number): Region => ({
-  id: "weur",
-  ...REGIONS.weur,
-  status: "up",
-  drained: false,
-  shards: 4,
-  hub: {
-    id: "weur.aaaa",
-    startedAt: new Date(0).toISOString(),
-    logLength: counter,
-    vector: { "weur.aaaa": counter },
-    members: [],
-    subscribers: [],
-  },
-});
+/** weur, whose hub has this many events. */
+const regionAt = (counter: number): Region =>
+  region("weur", {
+    hub: {
+      id: "weur.aaaa",
+      startedAt: new Date(0).toISOString(),
+      logLength: counter,
+      vector: { "weur.aaaa": counter },
+      members: [],
+      subscribers: [],
+    },
+  });
 const sample = (at: number, requests = 0): Sample => sampleOf(at, { weur: countersOf(requests) });
-const scopes = { urls: [], prefixes: [], tags: [], hosts: [], everything: false };
-const purge = (id: string, state: Purge["state"] = "accepted"): Purge => ({
-  id,
-  state,
-  soft: false,
-  scopes,
-  by: "admin",
-  acceptedAt: new Date(0).toISOString(),
-  hub: "weur",
-  regions: [],
-  missing: [],
-  signature: { alg: "EdDSA", kid: "k", value: "v" },
-});
-const refreshed = (at: number, purges: Purge[] = [], requests = 0): Action => ({
+const purge = (id: string, state: Purge["state"] = "accepted"): Purge => purgeOf({ id, state });
+const refreshed = (at: number, purges: Purge[] = [], requests = 0): Extract<Action, { kind: "refreshed" }> => ({
   kind: "refreshed",
-  list: { answeredBy: "weur", regions: [region(1)] },
+  list: { answeredBy: "weur", regions: [regionAt(1)] },
   sample: sample(at, requests),
   purges,
+});
+const listing = (at: number, ...regions: Region[]): Action => ({
+  ...refreshed(at),
+  list: { answeredBy: "weur", regions },
 });
 const signedIn: Action = { kind: "signed-in", by: "token" };
 const typed: Action = { kind: "form-edited", edit: { text: { urls: "https://a/1" } } };
@@ -70,7 +58,7 @@ describe("a refresh", () => {
       lostRegions: [{ region: "afr" }],
       cutLinks: [{ from: "weur", to: "enam", since: new Date(0).toISOString() }],
     };
-    const list: RegionList = { answeredBy: "weur", regions: [region(1)], ...links };
+    const list: RegionList = { answeredBy: "weur", regions: [regionAt(1)], ...links };
     const state = stateAfter(signedIn, { kind: "refreshed", list, sample: sample(1), purges: [] });
     expect(state).toMatchObject(links);
     expect(reduce(state, refreshed(2))).toMatchObject({ lostRegions: [], cutLinks: [] });
@@ -95,24 +83,14 @@ describe("a refresh", () => {
   });
 
   it("remembers when it first saw an alert whose beginning the cluster does not know", () => {
-    const joining = (at: number): Action => ({
-      kind: "refreshed",
-      list: { answeredBy: "weur", regions: [{ ...region(1), status: "joining" }] },
-      sample: sample(at),
-      purges: [],
-    });
+    const joining = (at: number): Action => listing(at, { ...regionAt(1), status: "joining" });
     const state = stateAfter(signedIn, joining(10_000), joining(12_000));
     expect(alertsIn(state)).toMatchObject([{ id: "joining:weur", since: 10_000, seen: true }]);
     expect(alertsIn(stateAfter(signedIn, joining(10_000), refreshed(12_000), joining(14_000)))[0]?.since).toBe(14_000);
   });
 
   it("records since when hubs disagree, until they agree", () => {
-    const apart = (at: number): Action => ({
-      kind: "refreshed",
-      list: { answeredBy: "weur", regions: [region(1), { ...region(2), id: "enam" }] },
-      sample: sample(at),
-      purges: [],
-    });
+    const apart = (at: number): Action => listing(at, regionAt(1), { ...regionAt(2), id: "enam" });
     const state = stateAfter(signedIn, apart(10_000), apart(12_000));
     expect(state.hubsDifferSince).toBe(10_000);
     expect(alertsIn(state)).toEqual([]);
@@ -121,12 +99,8 @@ describe("a refresh", () => {
   });
 
   it("reports hubs that disagree across a long gap only if one has not caught up", () => {
-    const apart = (at: number, weur: number, enam: number): Action => ({
-      kind: "refreshed",
-      list: { answeredBy: "weur", regions: [region(weur), { ...region(enam), id: "enam" }] },
-      sample: sample(at),
-      purges: [],
-    });
+    const apart = (at: number, weur: number, enam: number): Action =>
+      listing(at, regionAt(weur), { ...regionAt(enam), id: "enam" });
     const state = stateAfter(signedIn, apart(0, 1, 2));
     expect(alertsIn(reduce(state, apart(150_000, 2, 3)))).toEqual([]);
     expect(alertsIn(reduce(state, apart(150_000, 1, 3)))).toMatchObject([{ id: "hubs-differ", since: 0 }]);
@@ -134,10 +108,8 @@ describe("a refresh", () => {
 
   it("calls failures within a long gap an average, and forgets them once the page is live", () => {
     const failed = (at: number, count: number): Action => ({
-      kind: "refreshed",
-      list: { answeredBy: "weur", regions: [region(1)] },
+      ...refreshed(at),
       sample: sampleOf(at, { weur: { ...countersOf(count, count), originFailures: count } }),
-      purges: [],
     });
     const state = stateAfter(signedIn, failed(0, 0), failed(150_000, 300));
     expect(alertsIn(state)[0]?.detail).toMatch(/^On average since [\d:]+, 2\.00 a second fail/);
@@ -148,6 +120,7 @@ describe("a refresh", () => {
 
 describe("a purge", () => {
   const sent: Action = { kind: "purge-sent", idempotencyKey: "k1" };
+  const acceptance: Action = { kind: "purge-accepted", purge: purge("new") };
 
   it("keeps its key after a failure, so that a retry is the same purge", () => {
     const state = stateAfter(signedIn, typed, sent, { kind: "purge-failed", problem });
@@ -164,7 +137,7 @@ describe("a purge", () => {
   });
 
   it("stays listed through a refresh that predates it, but not for ever", () => {
-    const accepted = stateAfter(signedIn, typed, sent, { kind: "purge-accepted", purge: purge("new") });
+    const accepted = stateAfter(signedIn, typed, sent, acceptance);
     expect(reduce(accepted, refreshed(5)).purges?.map(({ id }) => id)).toEqual(["new"]);
     expect(reduce(accepted, refreshed(60_000)).purges).toEqual([]);
   });
@@ -176,17 +149,14 @@ describe("a purge", () => {
   });
 
   it("empties the form and heads the list once accepted", () => {
-    const state = stateAfter(signedIn, refreshed(1, [purge("old")]), typed, sent, {
-      kind: "purge-accepted",
-      purge: purge("new"),
-    });
+    const state = stateAfter(signedIn, refreshed(1, [purge("old")]), typed, sent, acceptance);
     expect(state.form).toMatchObject({ text: { urls: "" }, submission: { kind: "sent" } });
     expect(state.form.idempotencyKey).toBeUndefined();
     expect(state.purges?.map(({ id }) => id)).toEqual(["new", "old"]);
   });
 
   it("shows its progress in the form and in the list, by receipt and by refresh", () => {
-    const accepted = stateAfter(signedIn, typed, sent, { kind: "purge-accepted", purge: purge("new") });
+    const accepted = stateAfter(signedIn, typed, sent, acceptance);
     for (const action of [
       { kind: "receipt", purge: purge("new", "applied") } as const,
       refreshed(5, [purge("new", "applied")]),
@@ -208,7 +178,7 @@ describe("a purge", () => {
   });
 
   it("does not disturb the next one that is already being written", () => {
-    const state = stateAfter(signedIn, typed, sent, { kind: "purge-accepted", purge: purge("new") }, typed, {
+    const state = stateAfter(signedIn, typed, sent, acceptance, typed, {
       kind: "receipt",
       purge: purge("new", "applied"),
     });
@@ -216,15 +186,20 @@ describe("a purge", () => {
   });
 
   it("of everything leaves another kind chosen, so that a second click does not repeat it", () => {
-    const state = stateAfter(signedIn, { kind: "form-edited", edit: { kind: "everything" } }, sent, {
-      kind: "purge-accepted",
-      purge: purge("new"),
-    });
+    const state = stateAfter(signedIn, { kind: "form-edited", edit: { kind: "everything" } }, sent, acceptance);
     expect(state.form.kind).toBe("urls");
   });
 
   it("keeps the text but no key after a dry run", () => {
-    const found: DryRun = { dryRun: true, soft: false, scopes, entries: 3, bytes: 9, regions: [], missing: [] };
+    const found: DryRun = {
+      dryRun: true,
+      soft: false,
+      scopes: NO_SCOPES,
+      entries: 3,
+      bytes: 9,
+      regions: [],
+      missing: [],
+    };
     const state = stateAfter(signedIn, typed, { kind: "purge-sent" }, { kind: "dry-run-done", found });
     expect(state.form).toMatchObject({ text: { urls: "https://a/1" }, submission: { kind: "tried", found } });
     expect(state.form.idempotencyKey).toBeUndefined();

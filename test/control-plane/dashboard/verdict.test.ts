@@ -1,21 +1,12 @@
 // The first sentence of the dashboard: whether all is well, and what is wrong if not.
 
 import { expect, it } from "vitest";
-import { REGIONS, type RegionId } from "../../../config/runtime/geo/regions.ts";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { Region } from "../../../control-plane/dashboard/model.ts";
 import { type PageState, SIGNED_OUT } from "../../../control-plane/dashboard/state.ts";
 import { verdictOf } from "../../../control-plane/dashboard/verdict.ts";
-import { sampleOf } from "./samples.ts";
+import { region, sampleOf } from "./samples.ts";
 
-const region = (id: RegionId, change: Partial<Region> = {}): Region => ({
-  id,
-  ...REGIONS[id],
-  status: "up",
-  drained: false,
-  shards: 4,
-  ...change,
-});
 const state = (regions: readonly Region[], change: Partial<PageState> = {}): PageState => ({
   ...SIGNED_OUT,
   connection: { kind: "current" },
