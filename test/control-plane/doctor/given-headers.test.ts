@@ -1,20 +1,14 @@
 // Where the doctor sends the headers of `--header`.
 
 import { expect, test } from "vitest";
-import { originSchema } from "../../../config/schema/origin-schema.ts";
-import { routeSchema } from "../../../config/schema/schema.ts";
 import { withGivenHeaders } from "../../../control-plane/doctor/site/site-info.node.ts";
+import { planOf } from "./observed-page.ts";
 
 const start = new URL("https://shop.example/api/teas");
 const HEADERS = { "x-app": "web", "x-session": "s3cret" };
 
 function planFor(url: URL, origin: string, known: readonly string[] = [origin]) {
-  const plan = {
-    route: routeSchema.parse({ name: "all", origin: "site" }),
-    origin: originSchema.parse({ url: origin }),
-    originPath: url.pathname,
-    originHeaders: {},
-  };
+  const plan = { ...planOf({}, origin), originPath: url.pathname };
   return withGivenHeaders(plan, HEADERS, { url, start, isKnown: (one) => known.includes(one.url) });
 }
 

@@ -1,10 +1,9 @@
 // The warnings of `doctor` that no setting ends: a far origin, and a program that shares no pages.
 
 import { expect, test } from "vitest";
-import { originSchema } from "../../../config/schema/origin-schema.ts";
-import { configSchema, routeSchema } from "../../../config/schema/schema.ts";
+import { configSchema } from "../../../config/schema/schema.ts";
 import { checkDetours, checkSharedPages } from "../../../control-plane/doctor/help-checks.ts";
-import type { ObservedUrl, SeenVisit } from "../../../control-plane/doctor/site/observation.ts";
+import { observedPage, visitWith } from "./observed-page.ts";
 
 test.each([
   ["sam", { weur: {}, enam: {} }, "Ashburn adds about 116 ms"],
@@ -23,18 +22,12 @@ test.each([
   ["such a session, and hits by a hook", ["OCSESSID"], "hit", false],
   ["no cookie", [], "fwd=uri-miss", false],
 ])("a site with %s is pointed to the recipe only if it needs it", (_, names, status, isPointed) => {
-  const visit: SeenVisit = {
-    ...{ status: 200, setCookies: [], body: "<p>", isWhole: true, sent: {} },
+  const visit = visitWith({
+    body: "<p>",
     headers: { "content-type": "text/html", "cache-status": `meridian-shard;${status}` },
     cookies: new Map(names.map((name) => [name, "1"])),
-  };
-  const route = routeSchema.parse({ name: "all", origin: "site" });
-  const page: ObservedUrl = {
-    ...{ url: new URL("https://shop.test/"), destination: "document", errors: {}, varied: [] },
-    plan: { route, origin: originSchema.parse({ url: "https://origin.test" }), originPath: "/", originHeaders: {} },
-    direct: [[visit], [visit]],
-    through: [[visit], [visit]],
-  };
-  const results = checkSharedPages({ kind: "observed", urls: [page], routes: [route], forms: [] });
+  });
+  const page = observedPage({ direct: [[visit], [visit]], through: [[visit], [visit]] });
+  const results = checkSharedPages({ kind: "observed", urls: [page], routes: [page.plan.route], forms: [] });
   expect(results.map(({ advice }) => advice)).toEqual(isPointed ? [expect.stringContaining("own-code.md#")] : []);
 });

@@ -1,28 +1,19 @@
 // What `doctor` says about a page in an outage, and about a page that demands a login.
 
 import { expect, test } from "vitest";
-import { originSchema } from "../../../config/schema/origin-schema.ts";
-import { routeSchema } from "../../../config/schema/schema.ts";
 import { checkOrigins } from "../../../control-plane/doctor/origin-checks.ts";
-import type { ObservedUrl, SeenVisit } from "../../../control-plane/doctor/site/observation.ts";
+import type { SeenVisit } from "../../../control-plane/doctor/site/observation.ts";
 import { credentialsOf } from "../../../control-plane/doctor/site/origin-credentials.ts";
 import { checkOutage } from "../../../control-plane/doctor/site/outage-checks.ts";
 import { checkSite, type SiteInfo } from "../../../control-plane/doctor/site/site-checks.ts";
+import { observedPage, planOf, visitWith } from "./observed-page.ts";
 
 function siteWith(headers: SeenVisit["headers"], settings: object = {}, status = 200): SiteInfo {
-  const visit: SeenVisit = {
-    ...{ status, setCookies: [], body: "<p>", isWhole: true, sent: {}, cookies: new Map() },
-    headers: { "content-type": "text/html", "meridian-request-id": "1", ...headers },
-  };
+  const usual = { "content-type": "text/html", "meridian-request-id": "1" };
+  const visit = visitWith({ status, body: "<p>", headers: { ...usual, ...headers } });
   const visits = [visit, visit, visit];
-  const route = routeSchema.parse({ name: "all", origin: "site", ...settings });
-  const page: ObservedUrl = {
-    ...{ url: new URL("https://shop.test/"), destination: "document", errors: {}, varied: [] },
-    plan: { route, origin: originSchema.parse({ url: "https://origin.test" }), originPath: "/", originHeaders: {} },
-    direct: [visits, visits],
-    through: [visits, visits],
-  };
-  return { kind: "observed", urls: [page], routes: [route], forms: [] };
+  const page = observedPage({ plan: planOf(settings), direct: [visits, visits], through: [visits, visits] });
+  return { kind: "observed", urls: [page], routes: [page.plan.route], forms: [] };
 }
 
 const FORCED = { forceStaleIfError: true };
@@ -71,10 +62,9 @@ test("resetAge does not hide a long TTL that is nearly over", () => {
 });
 
 test("a login's host and realm are not hidden as credentials", () => {
-  const route = routeSchema.parse({ name: "all", origin: "site" });
-  const origin = originSchema.parse({ url: "https://origin.test" });
+  const plan = planOf({}, "https://origin.test");
   const originHeaders = { "x-auth-host": "origin.test", "x-keycloak-realm": "customers", "x-host-key": "12345678" };
-  expect(credentialsOf({ route, origin, originPath: "/", originHeaders })).toEqual(["x-host-key=12345678"]);
+  expect(credentialsOf({ ...plan, originHeaders })).toEqual(["x-host-key=12345678"]);
 });
 
 test("a bypassed page is not expected to survive an outage", () => {

@@ -2,8 +2,6 @@
 
 import { expect, test } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
-import { originSchema } from "../../../config/schema/origin-schema.ts";
-import { routeSchema } from "../../../config/schema/schema.ts";
 import { differencesOf } from "../../../control-plane/doctor/site/differences.ts";
 import { checkLogin } from "../../../control-plane/doctor/site/login-checks.ts";
 import { loginCookiesIn } from "../../../control-plane/doctor/site/login-cookie.ts";
@@ -12,6 +10,7 @@ import { checkSite, whatWasNotCompared } from "../../../control-plane/doctor/sit
 import { whyNoCookie } from "../../../control-plane/doctor/site/site-info.node.ts";
 import { CookieJar } from "../../../control-plane/site/cookie-jar.ts";
 import { departureFrom, wordsOf } from "../../../control-plane/site/stable-text.ts";
+import { observedPage, planOf, visitWith } from "./observed-page.ts";
 
 const differs = (direct: string, through: string): boolean => {
   const hosts = ["origin.example:8080", "a.example"];
@@ -54,8 +53,7 @@ test.each([
   ["https://other.example", expect.stringContaining("does not name")],
   ["http://own.example", expect.stringContaining("unencrypted")],
 ])("a deployment's origin %s gets a login only if the file names it, and over TLS", (url, reason) => {
-  const route = routeSchema.parse({ name: "all", origin: "site" });
-  const plan = { route, origin: originSchema.parse({ url }), originPath: "/", originHeaders: {} };
+  const plan = planOf({}, url);
   const refusal = whyNoCookie(new URL("https://a.example/"), plan, (origin) => origin.url.endsWith("own.example"));
   expect(refusal?.reason).toEqual(reason);
 });
@@ -81,25 +79,12 @@ test.each([
 
 test("a wrong sameForAll is named, for two guests and for a login", () => {
   const visits = (body: string) =>
-    Array(3).fill({
-      status: 200,
-      headers: { "cache-status": "meridian-shard;hit" },
-      setCookies: [],
-      body,
-      isWhole: true,
-      sent: {},
-      cookies: new Map(),
-    });
-  const route = routeSchema.parse({ name: "all", origin: "site", sameForAll: true });
-  const observed = {
-    url: new URL("https://a.example/"),
-    destination: "document",
-    plan: { route, origin: originSchema.parse({ url: "https://o.example" }), originPath: "/", originHeaders: {} },
+    Array(3).fill(visitWith({ headers: { "cache-status": "meridian-shard;hit" }, body }));
+  const observed = observedPage({
+    plan: planOf({ sameForAll: true }),
     direct: [visits("Hello Ann"), visits("Hello guest")],
     through: [visits("Hello guest"), visits("Hello guest")],
-    errors: {},
-    varied: [],
-  } as const;
+  });
   const named = [{ advice: expect.stringContaining("Remove sameForAll") }];
   expect(differencesOf(observed)).toMatchObject(named);
   expect(checkLogin({ kind: "observed", names: ["sid"], urls: [observed] })).toMatchObject(named);
@@ -121,44 +106,28 @@ test.each([
     const visits = (value?: string) => {
       const cookies = new Map(value ? [["OCSHOP", value]] : []);
       const setCookies = value ? [`OCSHOP=${value}`] : [];
-      return Array(3).fill({ status: 200, headers: {}, setCookies, body: "Tea", isWhole: true, sent: {}, cookies });
+      return Array(3).fill(visitWith({ setCookies, body: "Tea", cookies }));
     };
-    const route = routeSchema.parse({ name: "all", origin: "site", ...settings });
-    const origin = originSchema.parse({ url: "https://o.example" });
-    const found = differencesOf({
-      url: new URL("https://a.example/"),
-      destination: "document",
-      plan: { route, origin, originPath: "/", originHeaders: {}, hasHook },
+    const page = observedPage({
+      plan: { ...planOf(settings), hasHook },
       direct: [visits("ann"), visits("bob")],
       through: [visits(), visits()],
-      errors: {},
-      varied: [],
     });
-    expect(found).toMatchObject(advice ? [{ severity: "problem", advice: expect.stringMatching(advice) }] : []);
+    const expected = advice ? [{ severity: "problem", advice: expect.stringMatching(advice) }] : [];
+    expect(differencesOf(page)).toMatchObject(expected);
   },
 );
 
 test("an origin that fails only behind Meridian is not referred to the doctor, which has just run", () => {
   const visits = (status: number, headers = {}) => {
-    const visit = { status, headers, setCookies: [], body: "", isWhole: true, sent: {}, cookies: new Map() };
+    const visit = visitWith({ status, headers });
     return [
       [visit, visit],
       [visit, visit],
     ] as const;
   };
-  const [route, origin] = [
-    routeSchema.parse({ name: "all", origin: "site" }),
-    originSchema.parse({ url: "https://o.example" }),
-  ];
-  const found = differencesOf({
-    url: new URL("https://a.example/"),
-    destination: "document",
-    plan: { route, origin, originPath: "/", originHeaders: {} },
-    direct: visits(200),
-    through: visits(502, { "cache-status": "meridian-shard;fwd=miss;detail=origin-connection-terminated" }),
-    errors: {},
-    varied: [],
-  });
+  const through = visits(502, { "cache-status": "meridian-shard;fwd=miss;detail=origin-connection-terminated" });
+  const found = differencesOf(observedPage({ direct: visits(200), through }));
   expect(found).toMatchObject([{ advice: expect.stringMatching(/^(?!.*meridian doctor).*meridian logs/) }]);
 });
 
@@ -168,15 +137,11 @@ test.each([
   ["all", "noindex", false],
 ])("X-Robots-Tag: %s from the origin and %s for visitors is named: %s", (direct, through, isNamed) => {
   const visits = (tag: string) => {
-    const headers = { "x-robots-tag": tag, "meridian-request-id": "1" };
-    const visit = { status: 200, headers, setCookies: [], body: "", isWhole: true, sent: {}, cookies: new Map() };
+    const visit = visitWith({ headers: { "x-robots-tag": tag, "meridian-request-id": "1" } });
     return Array(2).fill([visit, visit]);
   };
-  const route = routeSchema.parse({ name: "all", origin: "site" });
-  const plan = { route, origin: originSchema.parse({ url: "https://o.example" }), originPath: "/", originHeaders: {} };
-  const page = { url: new URL("https://a.example/"), destination: "document", plan, errors: {}, varied: [] };
-  const urls = [{ ...page, direct: visits(direct), through: visits(through) }];
-  const results = checkSite({ kind: "observed", urls, forms: [], routes: [route] }, []);
+  const page = observedPage({ direct: visits(direct), through: visits(through) });
+  const results = checkSite({ kind: "observed", urls: [page], forms: [], routes: [page.plan.route] }, []);
   expect(results.some(({ detail }) => detail.includes("search engines drop"))).toBe(isNamed);
 });
 
@@ -220,25 +185,16 @@ test("a member's page counts as compared although the guests' login page has a r
 });
 
 test("a converted image is a difference only on a route without images", () => {
-  const visits = (type: string) => {
-    const visit = { status: 200, headers: { "content-type": type }, setCookies: [], body: type, isWhole: true };
-    return Array(3).fill({ ...visit, sent: {}, cookies: new Map() });
-  };
-  const origin = originSchema.parse({ url: "https://o.example" });
+  const visits = (type: string) => Array(3).fill(visitWith({ headers: { "content-type": type }, body: type }));
   const foundWith = (images?: object) =>
-    differencesOf({
-      url: new URL("https://a.example/a.jpg"),
-      destination: "image",
-      plan: {
-        route: routeSchema.parse({ name: "all", origin: "site", images }),
-        origin,
-        originPath: "/a.jpg",
-        originHeaders: {},
-      },
-      direct: [visits("image/jpeg"), visits("image/jpeg")],
-      through: [visits("image/webp"), visits("image/webp")],
-      errors: {},
-      varied: [],
-    });
+    differencesOf(
+      observedPage({
+        url: new URL("https://a.example/a.jpg"),
+        destination: "image",
+        plan: { ...planOf({ images }), originPath: "/a.jpg" },
+        direct: [visits("image/jpeg"), visits("image/jpeg")],
+        through: [visits("image/webp"), visits("image/webp")],
+      }),
+    );
   expect([foundWith().length, foundWith({}).length]).toEqual([1, 0]);
 });
