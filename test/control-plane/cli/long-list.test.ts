@@ -1,17 +1,13 @@
 // `meridian purge --file` with more than one purge can take, against a fake API.
 
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { API_BODY_BYTES } from "../../../control-plane/api/body.worker.ts";
 import { REASON_CHARACTERS } from "../../../control-plane/api/purges/purge-body.ts";
 import { register } from "../../../control-plane/cli/commands/purge.node.ts";
-import { type ApiRequest, FakeApi, problemReply, RECEIPT, type Responder } from "./fake-api.ts";
+import { type ApiRequest, apiForEachTest, problemReply, RECEIPT, type Responder } from "./fake-api.ts";
 import { runCommand } from "./run-command.ts";
 
-let api: FakeApi;
-beforeEach(() => {
-  api = new FakeApi();
-});
-afterEach(() => api.stop());
+const api = apiForEachTest();
 
 const urlsUpTo = (length: number, name = "page"): string[] =>
   Array.from({ length }, (_, index) => `https://h/${name}-${index}`);

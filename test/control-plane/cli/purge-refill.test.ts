@@ -1,16 +1,12 @@
 // `meridian purge --refill` against a fake API: the receipt is shown whatever becomes of the refill, and an incomplete
 // refill is no success.
 
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { register } from "../../../control-plane/cli/commands/purge.node.ts";
-import { FakeApi, problemReply, RECEIPT, type Responder } from "./fake-api.ts";
+import { apiForEachTest, problemReply, RECEIPT, type Responder } from "./fake-api.ts";
 import { runCommand } from "./run-command.ts";
 
-let api: FakeApi;
-beforeEach(() => {
-  api = new FakeApi();
-});
-afterEach(() => api.stop());
+const api = apiForEachTest();
 
 const NONE = { urls: 0, regions: 0, warm: 0, alreadyWarm: 0, unstored: 0, passedOver: 0, failed: 0, bytes: 0 };
 const result = (changes: object) => ({ status: 200, body: { ...NONE, omitted: 0, failures: [], ...changes } });

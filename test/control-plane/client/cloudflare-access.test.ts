@@ -2,20 +2,16 @@
 // token, say what to do without one, and keep their secrets.
 
 import { inspect } from "node:util";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { register as purge } from "../../../control-plane/cli/commands/purge.node.ts";
 import { register as tail } from "../../../control-plane/cli/commands/tail.node.ts";
 import { MeridianClient, type MeridianError } from "../../../control-plane/client/client.web.ts";
 import { diversionOf, type ServiceToken } from "../../../control-plane/client/cloudflare-access.ts";
-import { FakeApi, RECEIPT, type Reply } from "../cli/fake-api.ts";
+import { apiForEachTest, FakeApi, RECEIPT, type Reply } from "../cli/fake-api.ts";
 import { runCommand } from "../cli/run-command.ts";
 import { behindAccess, FORBIDDEN, LOGIN, SERVICE_TOKEN } from "./access-gate.ts";
 
-let api: FakeApi;
-beforeEach(() => {
-  api = new FakeApi();
-});
-afterEach(() => api.stop());
+const api = apiForEachTest();
 
 const start = (refusal?: Reply): Promise<string> =>
   api.start(behindAccess(({ url }) => ({ status: 200, body: url.startsWith("/v1/tail") ? "" : RECEIPT }), refusal));

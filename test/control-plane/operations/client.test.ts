@@ -6,7 +6,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { Command } from "commander";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import * as z from "zod";
 import { isLoopback } from "../../../config/runtime/url/loopback.ts";
 import { type ApiRoute, json } from "../../../control-plane/api/route.ts";
@@ -16,7 +16,7 @@ import { processTerminal } from "../../../control-plane/cli/terminal.node.ts";
 import { ApiClient } from "../../../control-plane/operations/client.node.ts";
 import { type CommandFailure, describeFailure } from "../../../control-plane/operations/failure.ts";
 import { temporaryFolder } from "../../fixtures/scoped.node.ts";
-import { FakeApi, problemReply } from "../cli/fake-api.ts";
+import { apiForEachTest, type FakeApi, problemReply } from "../cli/fake-api.ts";
 
 const schema = z.strictObject({ n: z.number(), inner: z.strictObject({ m: z.number() }).optional() });
 const route = {
@@ -27,11 +27,7 @@ const route = {
   responses: { 200: json(schema, ""), 202: json(schema, "") },
   problems: [],
 } as const satisfies ApiRoute;
-let api: FakeApi;
-beforeEach(() => {
-  api = new FakeApi();
-});
-afterEach(() => api.stop());
+const api = apiForEachTest();
 
 const call = async (respond: Parameters<FakeApi["start"]>[0], token?: string) => {
   const client = new ApiClient(await api.start(respond), token);

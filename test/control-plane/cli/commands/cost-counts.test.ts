@@ -1,19 +1,15 @@
 // `meridian cost` without `--requests`. The fake API's responses are built by the real API's code, from meters' samples.
 
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { epochMillis } from "../../../../config/runtime/units.ts";
 import { trafficResponse } from "../../../../control-plane/api/observe/traffic.ts";
 import { register } from "../../../../control-plane/cli/commands/cost.node.ts";
 import { QUARTER_MILLIS, startOfHistory } from "../../../../control-plane/meter/history.ts";
 import { emptySample } from "../../../../control-plane/meter/summary.ts";
-import { FakeApi } from "../fake-api.ts";
+import { apiForEachTest } from "../fake-api.ts";
 import { runCommand } from "../run-command.ts";
 
-let api: FakeApi;
-beforeEach(() => {
-  api = new FakeApi();
-});
-afterEach(() => api.stop());
+const api = apiForEachTest();
 
 const NOW = epochMillis(Date.parse("2026-11-20T10:16:00Z"));
 const STEADY = { requests: 10_000, hits: 9_000 };

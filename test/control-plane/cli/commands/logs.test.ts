@@ -1,15 +1,11 @@
 // `meridian logs` against a fake API: its request, its rows, and what it says that a result may lack.
 
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { register } from "../../../../control-plane/cli/commands/logs.node.ts";
-import { FakeApi } from "../fake-api.ts";
+import { apiForEachTest } from "../fake-api.ts";
 import { runCommand } from "../run-command.ts";
 
-let api: FakeApi;
-beforeEach(() => {
-  api = new FakeApi();
-});
-afterEach(() => api.stop());
+const api = apiForEachTest();
 
 const NOTHING = {
   ...{ since: "2026-11-19T12:00:00.000Z", until: "2026-11-20T12:00:00.000Z", requests: [], groups: [] },

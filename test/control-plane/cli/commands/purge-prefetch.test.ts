@@ -2,19 +2,15 @@
 // that the next purge would remove.
 
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { emptyPrefetchResult } from "../../../../control-plane/api/prefetch/prefetch-run.ts";
 import { register } from "../../../../control-plane/cli/commands/purge.node.ts";
 import { buildErrors } from "../../../../control-plane/client/build-files.ts";
 import { BUILD_URLS, buildApi, writeBuild } from "../../client/built-site.ts";
-import { FakeApi, RECEIPT, type Responder } from "../fake-api.ts";
+import { apiForEachTest, RECEIPT, type Responder } from "../fake-api.ts";
 import { runCommand } from "../run-command.ts";
 
-let api: FakeApi;
-beforeEach(() => {
-  api = new FakeApi();
-});
-afterEach(() => api.stop());
+const api = apiForEachTest();
 
 const PREFIX = ["--prefix", "https://h/docs/"];
 

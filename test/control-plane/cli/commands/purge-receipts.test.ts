@@ -4,19 +4,15 @@
 import { generateKeyPairSync, sign } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { canonicalJson } from "../../../../control-plane/api/purges/canonical-json.ts";
 import { receiptSigner } from "../../../../control-plane/api/purges/receipt-signer.worker.ts";
 import { register } from "../../../../control-plane/cli/commands/purge.node.ts";
 import { temporaryFolder } from "../../../fixtures/scoped.node.ts";
-import { FakeApi, KEYS, problemReply, RECEIPT, REGION_LIST, type Responder, signed } from "../fake-api.ts";
+import { apiForEachTest, KEYS, problemReply, RECEIPT, REGION_LIST, type Responder, signed } from "../fake-api.ts";
 import { runCommand } from "../run-command.ts";
 
-let api: FakeApi;
-beforeEach(() => {
-  api = new FakeApi();
-});
-afterEach(() => api.stop());
+const api = apiForEachTest();
 
 const folder = temporaryFolder();
 function fileOf(name: string, value: unknown): string {

@@ -1,16 +1,12 @@
 // `meridian tail` against a fake API: its request, its lines, and how it continues.
 
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import type { TailEvent } from "../../../../control-plane/api/observe/tail.ts";
 import { register } from "../../../../control-plane/cli/commands/tail.node.ts";
-import { FakeApi, problemReply } from "../fake-api.ts";
+import { apiForEachTest, problemReply } from "../fake-api.ts";
 import { runCommand } from "../run-command.ts";
 
-let api: FakeApi;
-beforeEach(() => {
-  api = new FakeApi();
-});
-afterEach(() => api.stop());
+const api = apiForEachTest();
 
 const REQUEST: TailEvent = {
   kind: "request",

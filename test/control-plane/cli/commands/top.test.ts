@@ -1,18 +1,14 @@
 // `meridian top` against a fake API: its tables, and the advice for the causes that they show.
 
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { explainCause } from "../../../../config/runtime/explain/causes.ts";
 import { EXAMPLES } from "../../../../control-plane/api/examples.ts";
 import type { Top, TopsResponse } from "../../../../control-plane/api/observe/top.ts";
 import { register } from "../../../../control-plane/cli/commands/top.node.ts";
-import { FakeApi } from "../fake-api.ts";
+import { apiForEachTest } from "../fake-api.ts";
 import { runCommand } from "../run-command.ts";
 
-let api: FakeApi;
-beforeEach(() => {
-  api = new FakeApi();
-});
-afterEach(() => api.stop());
+const api = apiForEachTest();
 
 const top = (name: string, requests: number, hitRatio: number, cause?: string): Top => ({
   name,
