@@ -49,10 +49,10 @@ export function costlyCookies(tops: Tops, routes: readonly Route[]): CostlyCooki
   const entries = Object.entries(tops.cookies ?? {})
     .map(([entry, { causes }]) => ({ ...parseCookieEntry(entry), causes }))
     .filter(({ route, name }) => !isDecided(name, routeOf(route)));
-  return groupBy(entries, ({ route }) => route)
+  return [...Map.groupBy(entries, ({ route }) => route)]
     .flatMap(([route, own]) => {
       const patterns = patternsOf(own.map(({ name }) => name));
-      return groupBy(own, ({ name }) => patterns.get(name) ?? name).map(([name, members]) => {
+      return [...Map.groupBy(own, ({ name }) => patterns.get(name) ?? name)].map(([name, members]) => {
         const sum = (what: CookieCount): number => members.reduce((all, { causes }) => all + (causes[what] ?? 0), 0);
         const isSetByOrigin = setNames.some((set) => matchesPattern(set, name));
         const counts = countsOf(sum);
@@ -80,10 +80,6 @@ export function changingCookies(tops: Tops, routes: readonly Route[]): CostlyCoo
     same > 0 && always.some((other) => other.route === route && other.different >= different);
   return costlyCookies(tops, routes).filter((one) => one.different > 0 && one.verdict !== "login" && !isExplained(one));
 }
-
-const groupBy = <Item>(items: readonly Item[], keyOf: (item: Item) => string): [string, Item[]][] => [
-  ...Map.groupBy(items, keyOf),
-];
 
 const isDecided = (name: string, route: Route | undefined): boolean =>
   route !== undefined &&
@@ -123,7 +119,7 @@ const BEFORE_ID = /^(.{2,}?[_.-])(?:\d+|(?=[a-z]*\d)[a-z\d]{8,})(?:[_.-]|$)|^(\D
  */
 function patternsOf(names: readonly string[]): ReadonlyMap<string, string> {
   const prefixOf = (name: string): string => BEFORE_ID.exec(name)?.slice(1).join("") ?? "";
-  const families = groupBy(names, prefixOf).filter(
+  const families = [...Map.groupBy(names, prefixOf)].filter(
     ([prefix, members]) =>
       members.length >= NAMES_OF_A_PATTERN &&
       // `__Host-` or `__Secure-` alone is no pattern: these standard prefixes also begin login cookies' names.

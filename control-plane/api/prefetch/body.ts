@@ -8,6 +8,7 @@ import { withoutAlias } from "../../../config/runtime/url/host-aliases.ts";
 import { normalizeUrl, withTarget, writtenTarget } from "../../../config/runtime/url/normal-url.ts";
 import { regionsOf } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";
+import { hostAllowed } from "../../access/token-limits.ts";
 import { parseDot } from "../../purge/vector.ts";
 import { invalidBody, readJson, readValue } from "../json-body.ts";
 import type { BodyError, RefusedCall } from "../problems.ts";
@@ -134,7 +135,7 @@ export function whyNotServed(config: Config, url: string, mode: "local" | "produ
   const { host, hostname, port } = new URL(url);
   const named = config.routes.flatMap(({ match }) => match.hosts ?? []).map((host) => host.toLowerCase());
   const sites = Object.entries(config.aliases).flat();
-  if (named.some((pattern) => isHostOf(pattern, hostname)) || sites.includes(host)) return undefined;
+  if (hostAllowed(named, hostname) || sites.includes(host)) return undefined;
   const servesAll = config.routes.some(({ match }) => match.hosts === undefined);
   if (!servesAll) return `no route has the host ${host}`;
   // The local run's ports are known only from its aliases. Without any, every host is accepted.
@@ -143,9 +144,5 @@ export function whyNotServed(config: Config, url: string, mode: "local" | "produ
   const own = sites.findLast((site) => /^(?:127\.0\.0\.1|localhost):/.test(site));
   return `${host} is not a host of this run${own === undefined ? "" : `, which is ${own}`}: add it to a route's hosts or to the aliases`;
 }
-
-/** Whether a hostname matches a configured host: exactly, or as a subdomain of `*.example.com`. */
-const isHostOf = (pattern: string, hostname: string): boolean =>
-  pattern.startsWith("*.") ? hostname.endsWith(pattern.slice(1)) : hostname === pattern;
 
 const portOf = (host: string): string => /:(\d+)$/.exec(host)?.[1] ?? "";
