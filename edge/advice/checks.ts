@@ -8,7 +8,7 @@ import { isCredential, kindOfHeader } from "../http/credentials.ts";
 import { STRANGER_ADDRESS } from "../request/forwarded.ts";
 import { isDisagreement } from "../sharing/reasons.ts";
 import type { Evidence } from "./evidence.ts";
-import { forecastOf, type RoutedMiss } from "./forecast.ts";
+import { forecastOf, type RoutedMiss, requestsOf } from "./forecast.ts";
 import { type DraftAdvice, headerName, type Misses } from "./remedies.ts";
 import { changeSteps } from "./route-steps.ts";
 
@@ -34,18 +34,19 @@ export function checksOf(misses: readonly RoutedMiss[], evidence: Evidence): Dra
  */
 export function limitedFills(misses: readonly RoutedMiss[]): DraftAdvice[] {
   const limited = misses.filter(({ miss, route }) => miss.cause === "fill-limited" && route.forward !== "all");
-  const [first, ...others] = limited;
+  const advice = `Exempt ${STRANGER_ADDRESS} from your origin's rate limits and bans, but allow it nothing that a visitor may not see.`;
+  return checkOf(limited, { text: explainCause("fill-limited").text, advice });
+}
+
+/** The advice to check something, with one finding and one step. Empty without misses. */
+export function checkOf(
+  misses: readonly RoutedMiss[],
+  { text, advice = "" }: ReturnType<typeof explainCause>,
+): DraftAdvice[] {
+  const [first, ...others] = misses;
   if (first === undefined) return [];
-  const text = `Exempt ${STRANGER_ADDRESS} from your origin's rate limits and bans, but allow it nothing that a visitor may not see.`;
-  return [
-    {
-      kind: "check",
-      misses: [first, ...others],
-      requests: limited.reduce((sum, { requests }) => sum + requests, 0),
-      finding: `${explainCause("fill-limited").text}.`,
-      steps: [{ text, lines: [] }],
-    },
-  ];
+  const steps = [{ text: advice, lines: [] }];
+  return [{ kind: "check", misses: [first, ...others], requests: requestsOf(misses), finding: `${text}.`, steps }];
 }
 
 function withKeyedHeader(check: DraftAdvice, name: string): DraftAdvice {
@@ -87,7 +88,7 @@ function refusedFills(misses: Misses, { traffic }: Evidence): DraftAdvice {
   return {
     kind: "check",
     misses,
-    requests: misses.reduce((sum, { requests }) => sum + requests, 0),
+    requests: requestsOf(misses),
     finding: `the origin responds to visitors differently than to Meridian's own request for the cache, the fill. They sent ${lacking}, and the fill did not. A rate limit or a ban may also refuse its address, ${STRANGER_ADDRESS}.`,
     steps: [
       {

@@ -15,7 +15,7 @@ import type { RoutedMiss } from "./forecast.ts";
 import { isHtml } from "./miss.ts";
 import { coveringMask, fitsScreen, isWithin, matcherOf, shortened } from "./patterns.ts";
 import { type PrivatePath, privatePathsOf } from "./private-paths.ts";
-import { additionSteps, freeName } from "./route-steps.ts";
+import { additionSteps, takeName } from "./route-steps.ts";
 
 /** What a piece of advice does to a route. */
 export interface RouteChange {
@@ -85,8 +85,7 @@ export function exceptionSteps(
   // help.
   if (paths.length === 0) return [];
   if (!fitsScreen(paths) || wanted.every(matcherOf(paths))) return undefined;
-  const name = freeName(isForPages ? "uncached" : "unchanged", names);
-  names.add(name);
+  const name = takeName(isForPages ? "uncached" : "unchanged", names);
   // The advice to set `bypassCookies` (changing-cookies.ts) changes only the existing route. The exception needs those
   // cookies too.
   const present = withCookieBypass(route, ofRoute, evidence);

@@ -10,12 +10,12 @@ import { namesFile } from "../request/static-files.ts";
 import { anyOf } from "../route/match-route.ts";
 import { type Evidence, routeOf } from "./evidence.ts";
 import { exceptionSteps } from "./exceptions.ts";
-import { forecastOf, type RoutedMiss } from "./forecast.ts";
+import { forecastOf, type RoutedMiss, requestsOf } from "./forecast.ts";
 import { hasCredential } from "./hazards.ts";
 import { matcherOf, patternsFor, printable } from "./patterns.ts";
 import { privatePathsOf } from "./private-paths.ts";
 import type { DraftAdvice } from "./remedies.ts";
-import { additionSteps, asComments, changeSteps, freeName, nameFor } from "./route-steps.ts";
+import { additionSteps, asComments, changeSteps, nameFor, takeName } from "./route-steps.ts";
 
 /**
  * When to advise `sameForAll`. Requests for files not yet cached must make up `share` of all requests, and reach
@@ -53,9 +53,8 @@ export function firstRequestsAdvice(
   const [first, ...rest] = misses;
   if (first === undefined || !costsMuch(misses, evidence)) return [];
   const changed = { ...route, sameForAll: true };
-  const added = paths && { ...changed, name: freeName(nameFor(paths), names), match: { ...route.match, paths } };
+  const added = paths && { ...changed, name: takeName(nameFor(paths), names), match: { ...route.match, paths } };
   const target = added ?? changed;
-  names.add(target.name);
   const exceptions = exceptionSteps({ route, target, misses }, ofRoute, evidence, names);
   const steps = added ? additionSteps(route, added) : changeSteps(route, changed);
   if (exceptions === undefined || steps === undefined) return [];
@@ -65,7 +64,7 @@ export function firstRequestsAdvice(
       misses: [first, ...rest],
       // A new query string is a first request too. `sameForAll` still caches each one separately.
       causes: [...new Set(misses.map(({ miss }) => (miss.cause === "query" ? "new" : miss.cause)))],
-      requests: sumOf(misses, ({ requests }) => requests) / 2,
+      requests: requestsOf(misses) / 2,
       isUpperBound: true,
       finding: "the origin sends each new file twice, for its first visitor and for the cache.",
       steps: [...exceptions, { text: CONDITION, lines: [] }, ...asComments(steps)],
@@ -105,7 +104,7 @@ const isFirstForFile = (one: RoutedMiss): boolean =>
   isSharedFile(one);
 
 function costsMuch(firsts: readonly RoutedMiss[], evidence: Evidence): boolean {
-  const requests = sumOf(firsts, (one) => one.requests);
+  const requests = requestsOf(firsts);
   if (evidence.traffic === undefined || requests < COSTLY.share * evidence.requests) return false;
   // Nothing can be saved if each file was requested only once.
   const isRepeated = [...Map.groupBy(firsts, ({ miss }) => miss.url)].some(

@@ -61,6 +61,9 @@ export interface RoutedMiss {
   readonly needs?: readonly string[] | undefined;
 }
 
+export const requestsOf = (misses: readonly RoutedMiss[]): number =>
+  misses.reduce((sum, { requests }) => sum + requests, 0);
+
 export type Forecast =
   | { readonly kind: "miss"; readonly cause: string }
   /**

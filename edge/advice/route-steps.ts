@@ -61,9 +61,10 @@ export function nameFor(paths: readonly string[]): string {
   return (others.length === 0 && folder) || "paths";
 }
 
-/** An unused route name: `blog`, or `blog-2` if that is taken. */
-export function freeName(base: string, taken: ReadonlySet<string>): string {
+/** Adds an unused route name to `taken`, and returns it: `blog`, or `blog-2` if that is taken. */
+export function takeName(base: string, taken: Set<string>): string {
   let name = base;
   for (let number = 2; taken.has(name); number += 1) name = `${base}-${number}`;
+  taken.add(name);
   return name;
 }

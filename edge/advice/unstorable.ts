@@ -5,6 +5,7 @@
 import type { AdviceStep } from "../../config/runtime/explain/advice-schema.ts";
 import { explainCause } from "../../config/runtime/explain/causes.ts";
 import { contradictionsOfSameForAll } from "../../config/schema/validate-routes.ts";
+import { checkOf } from "./checks.ts";
 import type { Evidence } from "./evidence.ts";
 import { forecastOf, type RoutedMiss } from "./forecast.ts";
 import { isRendered, tokenHeaderIn } from "./miss.ts";
@@ -62,12 +63,4 @@ function lacksDoctype(one: RoutedMiss, evidence: Evidence): boolean {
   if (!one.isFragment) return false;
   const page = { ...one, isFragment: false };
   return forecastOf(page).kind === "hit" || withRemedies(page, evidence)?.remedies.includes(PAGE_LIFETIME) === true;
-}
-
-function checkOf(misses: readonly RoutedMiss[], { text, advice = "" }: ReturnType<typeof explainCause>): DraftAdvice[] {
-  const [first, ...others] = misses;
-  if (first === undefined) return [];
-  const requests = misses.reduce((sum, one) => sum + one.requests, 0);
-  const steps = [{ text: advice, lines: [] }];
-  return [{ kind: "check", misses: [first, ...others], requests, finding: `${text}.`, steps }];
 }
