@@ -4,6 +4,7 @@
 // arrival; one that is missed is lost.
 
 import { shortHash } from "../../config/runtime/hash.ts";
+import { formatPlural } from "../../config/runtime/text/wording.ts";
 import {
   addMillis,
   between,
@@ -147,19 +148,15 @@ const PAGE = `<!doctype html>
  * The page for a visitor who waits: the route's own, or a plain one. `{{wait}}` becomes "40 seconds" or "12 minutes".
  */
 export function waitingPage({ page = PAGE }: RoomRule, wait: Seconds): string {
-  const isShort = wait < 90;
-  const count = isShort ? wait : Math.ceil(wait / 60);
-  return page.replaceAll("{{wait}}", `${count} ${isShort ? "second" : "minute"}${count === 1 ? "" : "s"}`);
+  const text = wait < 90 ? formatPlural(wait, "second") : formatPlural(Math.ceil(wait / 60), "minute");
+  return page.replaceAll("{{wait}}", text);
 }
 
 /**
  * The `Retry-After` and `Refresh` headers of a waiting page. The page reloads at least every `WAITING_PAGE_SECONDS`, to
  * show the current wait.
  */
-export const retryHeaders = (wait: Seconds): HeaderLine[] => {
-  const after = `${Math.min(wait, WAITING_PAGE_SECONDS)}`;
-  return [
-    ["retry-after", `${wait}`],
-    ["refresh", after],
-  ];
-};
+export const retryHeaders = (wait: Seconds): HeaderLine[] => [
+  ["retry-after", `${wait}`],
+  ["refresh", `${Math.min(wait, WAITING_PAGE_SECONDS)}`],
+];

@@ -74,19 +74,20 @@ const callsOf =
       after: timers,
     });
 
+const newRun = (env: Environment, region: RegionId): ProbeCall => callsOf(env, region, crypto.randomUUID(), after);
+
 const textOf = (error: unknown): string => (error instanceof Error ? error.message : String(error)).slice(0, 200);
 const probeErrorOf = (error: unknown): ProbeError => ({ fault: textOf(error) });
 
 /** Runs all probes in a region. Never rejects. */
 export async function probe(env: Environment, region: RegionId, urls: readonly ProbedUrl[]): Promise<ProbeResults> {
-  const newRun = (): ProbeCall => callsOf(env, region, crypto.randomUUID(), after);
   // The clock probe runs alone, because its computations would distort the times of the other probes.
-  const clock = await newRun()<ProbedClock[]>(0, "/clock").catch(probeErrorOf);
-  const fetcher = await newRun()<FetcherTimes>(0, "/fetcher").catch(probeErrorOf);
+  const clock = await newRun(env, region)<ProbedClock[]>(0, "/clock").catch(probeErrorOf);
+  const fetcher = await newRun(env, region)<FetcherTimes>(0, "/fetcher").catch(probeErrorOf);
   const sender = probeObject(env, region, 0, crypto.randomUUID());
   const [calls, fetches, brokenBodies] = await Promise.all([
-    probeCalls(env, newRun()),
-    probeFetches(env, newRun(), urls),
+    probeCalls(env, newRun(env, region)),
+    probeFetches(env, newRun(env, region), urls),
     within(after, PROBE_MILLIS, (signal) => probeBodies(sender, signal)).catch(probeErrorOf),
   ]);
   const isUnlimited = env.MERIDIAN_CONNECTIONS === "unlimited";
@@ -95,12 +96,7 @@ export async function probe(env: Environment, region: RegionId, urls: readonly P
 
 /** Measures an origin's latency from a new Durable Object in `region`. Never rejects. */
 export const timeFrom = (env: Environment, region: RegionId, target: ProbeTarget): Promise<RegionTimes> =>
-  callsOf(
-    env,
-    region,
-    crypto.randomUUID(),
-    after,
-  )<HeadTimes | ProbeError>(0, "/times", target)
+  newRun(env, region)<HeadTimes | ProbeError>(0, "/times", target)
     .catch(probeErrorOf)
     .then((times) => ({ region, ...times }));
 
