@@ -50,18 +50,13 @@ export class SharedAlarm {
     const dueAt = this.#dueAt;
     const isDue = !this.#isBorrowed || (dueAt !== undefined && dueAt <= this.#ports.now());
     this.#isBorrowed = false;
-    const interrupted = new Promise<void>((resolve) => {
-      this.#endHandler = resolve;
-    });
+    const interrupted = Promise.withResolvers<void>();
+    this.#endHandler = interrupted.resolve;
     if (isDue) this.#start();
     else if (dueAt !== undefined) this.#ports.setAlarm(dueAt);
     const running = this.#running;
     if (running === undefined) return;
-    const ended = running.then(
-      () => undefined,
-      () => undefined,
-    );
-    await Promise.race([ended, interrupted]);
+    await Promise.race([Promise.allSettled([running]), interrupted.promise]);
     if (this.#isBorrowed) return;
     this.#running = undefined;
     return running;

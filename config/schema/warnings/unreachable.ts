@@ -6,7 +6,7 @@ import { normalizePart } from "../../runtime/url/normal-url.ts";
 import { isSpared, sparedBy } from "../../runtime/url/spared-paths.ts";
 import type { Actions } from "../action-schema.ts";
 import { allCovered, methodsCovered, PatternIndex, patternCovers } from "../covering.ts";
-import { hiddenByMove, named, protectionsToKeep } from "../route-order.ts";
+import { hiddenByMove, named, pathsOf, protectionsToKeep } from "../route-order.ts";
 import { below, type Report } from "../rules.ts";
 import type { Config, Route } from "../schema.ts";
 import { layersOf } from "../site-actions.ts";
@@ -21,11 +21,10 @@ interface CheckedRule {
 
 /** Reports the paths, hosts, redirects, rewrites and entries of `controlAccess.grants` that never apply. */
 export function checkReach(config: Config, report: Report): void {
-  const spelt = new Map(config.routes.map((route) => [route, route.match.paths?.map(normalizePart) ?? ["/*"]]));
   const rules = config.routes.flatMap((route, position) => {
-    const [paths, taken] = [spelt.get(route) ?? [], new PatternIndex<string>()];
+    const taken = new PatternIndex<string>();
     for (const earlier of config.routes.slice(0, position).filter((one) => takesRequestsOf(one, route))) {
-      for (const path of spelt.get(earlier) ?? []) taken.add(path, earlier.name);
+      for (const path of pathsOf(earlier)) taken.add(path, earlier.name);
     }
     const remedies = new Map<string, string>();
     for (const [index, path] of (route.match.paths ?? []).entries()) {
@@ -39,7 +38,10 @@ export function checkReach(config: Config, report: Report): void {
     }
     checkAliasedHosts(route, config, below(report, "routes", position, "match", "hosts"));
     const { route: own } = layersOf(route);
-    return [...pathRulesOf(own, paths, taken), ...hostRulesOf(own, route)].map((rule) => ({ ...rule, position }));
+    return [...pathRulesOf(own, pathsOf(route), taken), ...hostRulesOf(own, route)].map((rule) => ({
+      ...rule,
+      position,
+    }));
   });
   const reached = new Set(rules.filter(({ whyUnreached }) => whyUnreached === undefined).map(({ id }) => id));
   for (const { id, position, place, whyUnreached } of rules) {
@@ -69,7 +71,7 @@ function remedyFor(route: Route, taker: string, earlier: readonly Route[]): stri
 function checkSiteRules({ actions = {}, routes }: Config, report: Report): void {
   const having = (name: keyof Actions): Route[] => routes.filter((route) => layersOf(route).site[name] !== undefined);
   for (const name of ["redirect", "rewrite"] as const) {
-    const paths = having(name).flatMap(({ match }) => match.paths?.map(normalizePart) ?? ["/*"]);
+    const paths = having(name).flatMap(pathsOf);
     for (const { place, whyUnreached } of pathRulesOf({ [name]: actions[name] }, paths, new PatternIndex())) {
       if (whyUnreached !== undefined)
         report(whyUnreached.replace("the route does not match", "no route matches"), ...place);
