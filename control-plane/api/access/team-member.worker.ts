@@ -7,11 +7,7 @@ import type { CheckedToken, TokenIssuer } from "../../../config/runtime/http/jso
 import { isPlain } from "../../../config/runtime/text/printable.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { TokenRecord } from "../../access/access.ts";
-import { type ApiProblem, problem } from "../problems.ts";
-
-export type TeamMember =
-  | { readonly kind: "admitted"; readonly token: TokenRecord }
-  | { readonly kind: "refused"; readonly problem: ApiProblem };
+import { problem, type Result, refusedFor } from "../problems.ts";
 
 /** Verifies a JSON Web Token, like `TokenChecker.check`. */
 export type CheckToken = (token: string, issuer: TokenIssuer) => Promise<CheckedToken>;
@@ -24,11 +20,11 @@ export async function teamMember(
   { controlAccess }: Pick<Config, "controlAccess">,
   check: CheckToken,
   context: Context,
-): Promise<TeamMember | undefined> {
+): Promise<Result<TokenRecord> | undefined> {
   const assertion = context.req.header("cf-access-jwt-assertion");
   if (assertion === undefined || controlAccess === undefined) return undefined;
   if (isFromAnotherSite(context.req.raw)) {
-    return refused(
+    return refusedFor(
       problem("cross-site", "a page of another site sent it; only the dashboard may use a person's session"),
     );
   }
@@ -36,19 +32,17 @@ export async function teamMember(
   const keys = `${issuer}/cdn-cgi/access/certs`;
   const checked = await check(assertion, { issuer, audience: controlAccess.audience, keys });
   if (checked.kind === "no-keys") {
-    return refused(problem("tokens-unverifiable", "the keys of Cloudflare Access cannot be fetched"));
+    return refusedFor(problem("tokens-unverifiable", "the keys of Cloudflare Access cannot be fetched"));
   }
-  if (checked.kind === "invalid") return refused(problem("token-unknown", `Cloudflare Access: ${checked.detail}`));
+  if (checked.kind === "invalid") return refusedFor(problem("token-unknown", `Cloudflare Access: ${checked.detail}`));
   // The audit log names a person by email address, and a service token by its client id.
   const { email, common_name: clientId } = checked.claims;
   const who = [email, clientId].find((claim): claim is string => typeof claim === "string" && claim !== "");
-  if (who === undefined || !isPlain(who)) return refused(problem("token-unknown", "Cloudflare Access names nobody"));
+  if (who === undefined || !isPlain(who)) return refusedFor(problem("token-unknown", "Cloudflare Access names nobody"));
   const name = who.toLowerCase();
   const grant = controlAccess.grants.find((one) => names(one.who.toLowerCase(), name));
-  return { kind: "admitted", token: { name: `access:${name}`.slice(0, 320), sha256: "", scopes: grant?.scopes ?? [] } };
+  return { kind: "value", value: { name: `access:${name}`.slice(0, 320), sha256: "", scopes: grant?.scopes ?? [] } };
 }
-
-const refused = (what: ApiProblem): TeamMember => ({ kind: "refused", problem: what });
 
 const names = (who: string, name: string): boolean =>
   who.startsWith("*@") ? name.endsWith(who.slice(1)) : name === who;
