@@ -6,7 +6,7 @@
 import * as z from "zod";
 import type { Config } from "../../../config/schema/schema.ts";
 import type { Receipt } from "../../hub/commands.ts";
-import { readJson, readValue } from "../json-body.ts";
+import { readJsonAs } from "../json-body.ts";
 import type { ApiProblem, ProblemCode } from "../problems.ts";
 import { type PurgeBody, readPurgeValue } from "../purges/purge-body.ts";
 
@@ -30,9 +30,7 @@ const bodySchema = z.strictObject({
  * too-many-scopes, invalid-body.
  */
 export function readCloudflarePurge(text: string, severity: "soft" | "hard", aliases: Config["aliases"]): PurgeBody {
-  const json = readJson(text);
-  if (json.kind === "problem") return json;
-  const parsed = readValue(bodySchema, json.value);
+  const parsed = readJsonAs(bodySchema, text);
   if (parsed.kind === "problem") return parsed;
   const { files, prefixes, purge_everything: everything, ...same } = parsed.value;
   return readPurgeValue(

@@ -10,7 +10,7 @@ import { regionsOf } from "../../../config/schema/places.ts";
 import type { Config } from "../../../config/schema/schema.ts";
 import { hostAllowed } from "../../access/token-limits.ts";
 import { parseDot } from "../../purge/vector.ts";
-import { invalidBody, readJson, readValue } from "../json-body.ts";
+import { invalidBody, readJsonAs } from "../json-body.ts";
 import type { BodyError, RefusedCall } from "../problems.ts";
 import type { Prefetch } from "./ports.ts";
 
@@ -70,9 +70,7 @@ export function readPrefetchBody(
   config: Config,
   mode: "local" | "production" = "production",
 ): PrefetchBody {
-  const json = readJson(text);
-  if (json.kind === "problem") return json;
-  const parsed = readValue(prefetchBodySchema, json.value);
+  const parsed = readJsonAs(prefetchBodySchema, text);
   if (parsed.kind === "problem") return parsed;
   const { urls = [], sitemap, skip, regions, from, after, headers = {} } = parsed.value;
   const errors: BodyError[] = [];
