@@ -2,29 +2,10 @@
 // hosts, so a later route is compared only with those that cover its first path or host. It finds only definite cases,
 // one earlier route at a time: two that together cover a third are not detected.
 
-import { allCovered, methodsCovered, PatternIndex } from "./covering.ts";
+import { allCovered, methodsCovered, Positions } from "./covering.ts";
 import type { Route } from "./schema.ts";
 
 type Match = Route["match"];
-
-/** The positions of routes, by their patterns. */
-class Positions {
-  readonly #lists = new Map<string, number[]>();
-  readonly #index = new PatternIndex<number[]>();
-
-  add(patterns: readonly string[], position: number): void {
-    for (const pattern of patterns) {
-      const list = this.#lists.getOrInsertComputed(pattern, (): number[] => []);
-      list.push(position);
-      this.#index.add(pattern, list);
-    }
-  }
-
-  /** The routes that cover the first of `patterns`. No other route can cover all of them. */
-  coveringFirst([first]: readonly string[] = []): number[] {
-    return first === undefined ? [] : this.#index.allCovering(first).flat();
-  }
-}
 
 const isNarrow = (patterns: readonly string[] | undefined): patterns is readonly string[] =>
   !allCovered(patterns, undefined);

@@ -73,6 +73,25 @@ export class PatternIndex<Owner> {
   }
 }
 
+/** The positions of routes, by their patterns. */
+export class Positions {
+  readonly #lists = new Map<string, number[]>();
+  readonly #index = new PatternIndex<number[]>();
+
+  add(patterns: readonly string[], position: number): void {
+    for (const pattern of patterns) {
+      const list = this.#lists.getOrInsertComputed(pattern, (): number[] => []);
+      list.push(position);
+      this.#index.add(pattern, list);
+    }
+  }
+
+  /** The routes that cover the first of `patterns`. No other route can cover all of them. */
+  coveringFirst([first]: readonly string[] = []): number[] {
+    return first === undefined ? [] : this.#index.allCovering(first).flat();
+  }
+}
+
 const indexOf = memoizedFor((patterns: readonly string[]): PatternIndex<true> => {
   const index = new PatternIndex<true>();
   for (const pattern of patterns) index.add(pattern, true);

@@ -34,18 +34,14 @@ const MIN_ENTRY_SHARE = sharesOf(LIMITS.memoryMiB.min).entries;
 
 /** Divides a budget: the fixed shares come first, and the others divide the rest. */
 export function sharesOf(memoryMiB: number): MemoryShares {
-  const { purges, copies, leases, rates, shards } = LIMITS.memoryFixed;
-  const rest = memoryMiB * MiB - purges - copies - leases - rates - shards;
+  const fixed = LIMITS.memoryFixed as Pick<MemoryShares, keyof typeof LIMITS.memoryFixed>;
+  const rest = Object.values(fixed).reduce<number>((left, share) => left - share, memoryMiB * MiB);
   const { entries, flights, encoders } = MEMORY_PARTS;
   return {
     entries: bytes(rest * entries),
     flights: bytes(rest * flights),
     encoders: bytes(rest * encoders),
-    purges: bytes(purges),
-    copies: bytes(copies),
-    leases: bytes(leases),
-    rates: bytes(rates),
-    shards: bytes(shards),
+    ...fixed,
   };
 }
 
