@@ -49,7 +49,5 @@ const reportsOn = (regions: readonly RegionView[], id: RegionId): readonly PeerR
 
 const isHeardSince = ({ heardAt }: PeerReport, since = ""): boolean => heardAt !== undefined && heardAt >= since;
 
-function lastHeard(reports: readonly PeerReport[]): { readonly from: RegionId; readonly heardAt: string } | undefined {
-  const heard = reports.flatMap(({ from, heardAt }) => (heardAt === undefined ? [] : [{ from, heardAt }]));
-  return heard.sort((a, b) => (a.heardAt < b.heardAt ? 1 : -1))[0];
-}
+const lastHeard = (reports: readonly PeerReport[]): PeerReport | undefined =>
+  reports.filter(({ heardAt }) => heardAt !== undefined).sort((a, b) => (isHeardSince(a, b.heardAt) ? -1 : 1))[0];

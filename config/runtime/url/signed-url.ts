@@ -74,7 +74,7 @@ export function signatureParameters(grant: Grant, keyId: string, signature: stri
   ].join("&");
 }
 
-const OWN: ReadonlySet<string> = new Set(Object.values(SIGNATURE_PARAMETERS));
+export const SIGNATURE_NAMES: ReadonlySet<string> = new Set(Object.values(SIGNATURE_PARAMETERS));
 
 /**
  * A URL or a path as people may see it: without the parameters of a signature, also if their names are written with
@@ -89,7 +89,7 @@ export function withoutSignature(text: string): string {
   const shown = text
     .slice(start + 1)
     .split("&")
-    .filter((parameter) => !OWN.has(unescaped(parameter.split("=", 1)[0])));
+    .filter((parameter) => !SIGNATURE_NAMES.has(unescaped(parameter.split("=", 1)[0])));
   return text.slice(0, start) + (shown.join("") === "" ? "" : `?${shown.join("&")}`);
 }
 
