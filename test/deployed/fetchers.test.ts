@@ -157,6 +157,11 @@ test("a fetcher that falls silent after it has accepted orders delays at most si
   expect(slowest(visits)).toBeLessThan(2 * SILENT_MILLIS + 1_500);
 });
 
+test("without fetchers, a shard does not take its own queue for an overloaded shield", async () => {
+  const { site } = await siteOf({ fault: () => new Response(null, { status: 404 }), page: { ...UNCACHED, takes: 10 } });
+  expect(wrong(await site.until(site.visits(200, 20, pages(200, "FRA"))))).toEqual([]);
+});
+
 test("a slow origin does not make its fetchers look silent", async () => {
   const { site } = await siteOf({ page: { takes: 20_000 } });
   expect([wrong(await site.until(site.visits(9, 10, pages(9)))), site.requests.length]).toEqual([[], 9]);
