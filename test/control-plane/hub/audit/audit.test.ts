@@ -104,3 +104,9 @@ test("an entry names the version that was written, and its comment", () => {
   expect(entryOf(version)).toMatchObject({ about: ["weur.aaaa.1"], of: 1 });
   expect(entryOf({ ...version, comment: "images for a day" }).about).toEqual(["weur.aaaa.1: images for a day"]);
 });
+
+test("a rotation is named as one, but an entry of 0.28 stays as it was logged", () => {
+  const event = { ...logged(1), kind: "revoke", name: "ci", endsAt: 5_000 };
+  expect(entryOf({ ...event, isRotation: true }).action).toBe("rotate");
+  expect(entryOf(event)).toMatchObject({ action: "revoke", about: ["ci"] });
+});
