@@ -93,8 +93,8 @@ test("a write that still waits for a connection when its client gives up is neve
     return { takes: 8_000, cacheControl: "private" };
   };
   const { site } = await siteOf({ pageAt, route: { residency: ["enam"] } });
-  const posts = await site.until(site.visits(70, 10, () => ({ path: "/checkout", method: "POST" })));
-  expect(posts.at(-1).status).toBe(504);
+  const posts = await site.until(site.visits(150, 700, () => ({ path: "/checkout", method: "POST", from: "NRT" })));
+  expect(new Set(posts.map(({ status }) => status))).toEqual(new Set([200, 503, 504]));
   const sentInTime = sent;
   await site.pass(200_000);
   expect(sent).toBe(sentInTime);
