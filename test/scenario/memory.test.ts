@@ -94,13 +94,14 @@ test("250 clients that read nothing from the data centre's store hold bounded me
   expect(await isolate.get(numbered("object", 20))).toBe(20);
   for (let round = 0; round < 3; round += 1) expect(await isolate.get(["/film/1"])).toBe(1);
   const before = await isolate.liveBytes();
-  await isolate.leaveOpen(Array(250).fill("/film/1"), "", isolate.host);
+  // The first clients use up the memory for bodies. Their reservations last a minute, and all 250 can take longer.
+  await isolate.leaveOpen(Array(24).fill("/film/1"), "", isolate.host);
+  expect(await isolate.flightBytes()).toBeGreaterThan(BODY_MEMORY_BYTES / 2);
+  await isolate.leaveOpen(Array(226).fill("/film/1"), "", isolate.host);
   // A segment for each of them would be 250 MiB.
   for (let sample = 0; sample < 2; sample += 1) expect((await isolate.liveBytes()) - before).toBeLessThan(64 * MiB);
-  // The first clients use up the memory for bodies, and the others stream from the shards.
-  const held = await isolate.flightBytes();
-  expect(held).toBeGreaterThan(BODY_MEMORY_BYTES / 2);
-  expect(held).toBeLessThanOrEqual(2 * BODY_MEMORY_BYTES);
+  // The others stream from the shards.
+  expect(await isolate.flightBytes()).toBeLessThanOrEqual(2 * BODY_MEMORY_BYTES);
   isolate.closeOpen();
   await expect.poll(isolate.flightBytes).toBe(0);
 }, 300_000);
