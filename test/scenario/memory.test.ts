@@ -79,11 +79,10 @@ test("250 clients that request large files and read nothing leave an isolate wit
   expect(await isolate.get(numbered("object", 20))).toBe(20);
   const empty = await isolate.liveBytes();
   void isolate.leaveOpen(numbered("body", 250));
+  // A sample collects the garbage, which holds the downloads up. So sampling begins once the bodies exceed their share.
+  while ((await isolate.flightBytes()) <= SHARES.flights);
   let max = 0;
-  // The samples count once the bodies hold more than the flights' share.
-  for (let samples = 0; samples < 10; samples += max - empty > SHARES.flights ? 1 : 0) {
-    max = Math.max(max, await isolate.liveBytes());
-  }
+  for (let sample = 0; sample < 10; sample += 1) max = Math.max(max, await isolate.liveBytes());
   expect(max - empty).toBeLessThan(BUDGET);
   isolate.closeOpen();
   await expect.poll(isolate.flightBytes).toBe(0);
