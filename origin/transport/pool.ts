@@ -61,14 +61,16 @@ const newSender = (index: number): Sender => ({ index, sending: new Set(), runsU
 
 export class Pool {
   readonly #ports: PoolPorts;
+  readonly #maxOwn: number;
   readonly #own = newSender(0);
   readonly #fetchers = new Map<number, Sender>();
   /** Both queues have the oldest request first. The shard's limit on flights bounds them, and so the fetchers. */
   readonly #waitingForAny = new Set<Waiter>();
   readonly #waitingForOwn = new Set<Waiter>();
 
-  constructor(ports: PoolPorts) {
+  constructor(ports: PoolPorts, maxOwn: number = OWN_CONNECTIONS) {
     this.#ports = ports;
+    this.#maxOwn = maxOwn;
   }
 
   /** Sends a request on the first connection that becomes free. Rejects if the request fails or is cancelled. */
@@ -111,9 +113,9 @@ export class Pool {
     const isSoleWrite = ({ writesTo }: Waiter): boolean =>
       writesTo !== undefined && own.sending.values().every((other) => other.writesTo !== writesTo);
     // mutant: no-connection-for-writes
-    give(own, OWN_CONNECTIONS + 1, this.#waitingForOwn, isSoleWrite);
-    give(own, OWN_CONNECTIONS, this.#waitingForOwn);
-    give(own, OWN_CONNECTIONS, waiting);
+    give(own, this.#maxOwn + 1, this.#waitingForOwn, isSoleWrite);
+    give(own, this.#maxOwn, this.#waitingForOwn);
+    give(own, this.#maxOwn, waiting);
     let [starting, resting] = [0, 0];
     for (let index = 1; waiting.size > starting * FETCHER_CONNECTIONS; index += 1) {
       if (starting === MAX_STARTING || resting === MAX_RESTING) return;

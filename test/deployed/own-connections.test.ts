@@ -26,24 +26,26 @@ async function hitsBeside<Result>(site: SlowSite, burst: () => Promise<Result>) 
   return { others, slowestHit: slowest(hits) };
 }
 
-describe("a hook that waits for a slow server", () => {
-  type Fetch = typeof fetch;
-  type Next = (request: Request) => Promise<Response>;
-  type Story = (request: Request, next: Next, fetch: Fetch) => Promise<Response>;
+type Next = (request: Request) => Promise<Response>;
+type Story = (request: Request, next: Next, ownFetch: typeof fetch) => Promise<Response>;
 
+/** A script whose hook plays `story` for new pages. `isPooled` is false for a `fetch` that Meridian has not replaced. */
+function withHook(story: Story, isPooled = true) {
+  return (around) => {
+    const script = start(around);
+    const fetch = isPooled ? script.pooled(around.fetch) : around.fetch;
+    const fetchOrigin = (request: Request, next: Next) =>
+      request.url.includes("/new/") ? story(request, next, fetch) : next(request);
+    script.inFrontOf({}, {}, { fetchOrigin }, { waitUntil: () => undefined });
+    return script;
+  };
+}
+
+describe("a hook that waits for a slow server", () => {
   const SLOW = "https://api.test/slow";
 
-  /** The hook plays `story` for new pages. `isPooled` is false for a `fetch` that Meridian has not replaced. */
   async function burstOfHooks(story: Story, { count = BURST, isPooled = true } = {}) {
-    function withHook(around) {
-      const script = start(around);
-      const fetch = isPooled ? script.pooled(around.fetch) : around.fetch;
-      const fetchOrigin = (request: Request, next: Next) =>
-        request.url.includes("/new/") ? story(request, next, fetch) : next(request);
-      script.inFrontOf({}, {}, { fetchOrigin }, { waitUntil: () => undefined });
-      return script;
-    }
-    const site = await SlowSite.start(withHook, {
+    const site = await SlowSite.start(withHook(story, isPooled), {
       route: { edgeCache: "never" },
       pageAt: (path) => ({ takes: path === "/slow" ? SLOW_MILLIS : 0 }),
     });
@@ -79,6 +81,39 @@ describe("a hook that waits for a slow server", () => {
   test("would delay hits if its calls bypassed the pool", async () => {
     const { slowestHit } = await burstOfHooks(before, { count: 9, isPooled: false });
     expect(slowestHit).toBeGreaterThan(QUICK_MILLIS);
+  });
+});
+
+describe("a hook for a write under residency", () => {
+  const audit = ({ url }: Request) => new Request(`${url}/audit`, { method: "POST" });
+  const order = (one: number) => ({ path: `/new/${one}`, method: "POST" });
+  const pageAt = (path: string) => (path.startsWith("/new/") ? { takes: 4_000, cacheControl: "private" } : {});
+  const siteOf = (story: Story) => SlowSite.start(withHook(story), { route: { residency: ["enam"] }, pageAt });
+
+  test.for<[string, Story]>([
+    ["calls next twice", (request, next) => next(request).then(() => next(audit(request)))],
+    ["writes before next", (request, next, fetch) => fetch(audit(request)).then(() => next(request))],
+    ["writes after next", (request, next, fetch) => next(request).then(() => fetch(audit(request)))],
+    [
+      "writes beside next",
+      (request, next, fetch) => Promise.all([fetch(audit(request)), next(request)]).then(([, response]) => response),
+    ],
+  ])("that %s sends both writes or none, however many clients wait", async ([, story]) => {
+    const site = await siteOf(story);
+    const visits = await site.until(site.visits(80, 10, order));
+    await site.pass(200_000);
+    const writes = visits.map((_, one) => site.requests.filter((path) => path.split("/")[2] === `${one}`).length);
+    expect(new Set(writes)).toEqual(new Set([2, 0]));
+    // Only the hooks that were running at the deadline are carried out for nobody.
+    expect(visits.filter(({ status }, one) => status !== 200 && writes[one] > 0).length).toBeLessThanOrEqual(4);
+  });
+
+  test("that never returns blocks other writes only until its timeout", async () => {
+    const site = await siteOf((request, next) =>
+      request.url.endsWith("/4") ? next(request) : new Promise(() => undefined),
+    );
+    const visits = await site.until(site.visits(5, 10, order));
+    expect(visits.map(({ status }) => status)).toEqual([504, 504, 504, 504, 200]);
   });
 });
 

@@ -6,7 +6,7 @@ import { originSchema } from "../../../config/schema/origin-schema.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { mergeNotModified } from "../../../edge/http/validate.ts";
 import { throughHook } from "../../../edge/own-code/fetch-origin.worker.ts";
-import { createOriginClient, originSender } from "../../../origin/transport/fetch.worker.ts";
+import { createOriginClient } from "../../../origin/transport/fetch.worker.ts";
 import { useOwnCode } from "../../../origin/transport/own-code.worker.ts";
 
 const BUCKET = { s3: { region: "eu-central-1", accessKeyId: "KEY", secretAccessKey: "KEY" } };
@@ -51,30 +51,6 @@ test.for([
   await vi.advanceTimersByTimeAsync(5_001);
   expect((await outcomes).map((outcome) => outcome.error)).toEqual(Array(4).fill(error));
   expect(client.state).toMatchObject({ breaker, running: 0 });
-});
-
-test.each([
-  ["before its first write sends none", 0, []],
-  ["between two writes sends both", 500, ["/checkout", "/audit"]],
-])("a shard's hook whose client gives up %s", async (_, clientWaits, paths) => {
-  vi.useFakeTimers();
-  const hook = (request, next) => next(request).then(() => next(new Request(new URL("/audit", request.url), request)));
-  useOwnCode({ handlers: ["fetchOrigin"], aroundOrigin: (attempt) => throughHook(hook, attempt) });
-  const sent = [];
-  // A shard's pool that has a free connection. The origin takes a second.
-  const connections = {
-    async send({ url, onWrite }, { signal }) {
-      for (const at of [Number.POSITIVE_INFINITY, Date.now()]) onWrite(at);
-      signal.throwIfAborted();
-      sent.push(new URL(url).pathname);
-      vi.advanceTimersByTime(1_000);
-      return new Response(null, { status: 204 });
-    },
-  };
-  const origin = originSchema.parse({ url: "https://origin.test" });
-  const send = originSender({}, "site", origin, after, "with-secrets", connections);
-  await send({ method: "POST", path: "/checkout", headers: [], until: Date.now() + clientWaits }).reply;
-  expect(sent).toEqual(paths);
 });
 
 test("a bucket's signature covers the hook's headers, and neither the hook nor a visitor has a part in it", async () => {
