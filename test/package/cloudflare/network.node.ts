@@ -200,6 +200,9 @@ export class StandInNetwork {
     const init = { method, headers: lines as [string, string][], body: body.length === 0 ? null : body };
     const sent = new Request(`${scheme}://${headers.host}${url}`, init);
     const upstream = await this.visit(sent);
+    // Cloudflare starts a Worker in milliseconds. On a busy machine, workerd takes longer than `deploy` waits for a host.
+    const [, withDomain] = /\/scripts\/([^/]+)\/domains\/records$/.exec(sent.url) ?? [];
+    if (withDomain !== undefined && upstream.ok) await (await this.#runtimeOf(withDomain)).ready;
     await this.beforeResponse?.(sent);
     response.writeHead(upstream.status, Object.fromEntries(upstream.headers)).end(await upstream.bytes());
   }
