@@ -150,6 +150,23 @@ test("a meter that cannot write requests says so, and loses no counts", async ()
   expect(await search(site)).not.toHaveProperty("unstored");
 });
 
+test("a search beside another does not take the pending write for a full disk", async () => {
+  const site = await WholeSite.start({ world: "one", respond: shop });
+  await site.get("/checkout");
+  // The meter has got the request by then, but its alarm is still to come.
+  await site.pass(22_500);
+  expect(site.platform.pastRequestsIn("enam")).not.toContain("/checkout");
+  // The first search stores the request. A commit takes 10 ms, so several others arrive meanwhile.
+  const searches = Array.from({ length: 8 }, async (_, index) => {
+    await site.wait(index * 4);
+    return (await site.beginControl("/v1/requests?path=/checkout")).json();
+  });
+  for (const found of await site.until(Promise.all(searches))) {
+    expect(found.requests).toHaveLength(1);
+    expect(found).not.toHaveProperty("unstored");
+  }
+});
+
 test("a token that may only read explains an id, but cannot search", async () => {
   const site = await WholeSite.start({ world: "one", respond: shop });
   const id = idOf(await site.get("/checkout"));
