@@ -82,12 +82,11 @@ export function sendInTime<Body, Socket>(
       else giveUp("cancelled");
     };
     const timeOut = () => giveUp(sending.waitsForHook?.() ? "hook-timeout" : "http_response_timeout");
-    // An upload in progress does not make the origin slow: the timeout counts from its last byte. Nor does a write's
-    // wait for a connection, or the origin would carry out a write whose client gets 504.
+    // An upload in progress does not make the origin slow: the timeout counts from its last byte.
     const onTime = () => {
       const upload = sending.upload();
-      const moved = upload.kind === "moving" || upload.kind === "sent" ? upload.movedAt : 0;
-      const left = between(ports.now(), addMillis(epochMillis(Math.max(moved, sending.writtenAt?.() ?? 0)), allowed));
+      const moved = upload.kind === "moving" || upload.kind === "sent" ? upload.movedAt : epochMillis(0);
+      const left = between(ports.now(), addMillis(moved, allowed));
       if (left <= 0) timeOut();
       else cancelTimer = ports.after(left, onTime);
     };

@@ -9,7 +9,7 @@
 
 import type { EpochMillis } from "../../config/runtime/units.ts";
 import { ORIGIN_LIMITS } from "../limits.ts";
-import type { CancelSignal } from "../ports.ts";
+import type { CancelSignal, Reservation } from "../ports.ts";
 
 /** How many requests a shard sends itself. One more connection is for writes, and two for its hub and its fetchers. */
 export const OWN_CONNECTIONS = 3;
@@ -40,12 +40,14 @@ export interface Ways<Result> {
   /** The request's origin and host. A write may take one more connection while its site sends no other write. */
   readonly site?: string | undefined;
   readonly signal?: CancelSignal | undefined;
+  /** The request may use this connection whenever no other request of the same write does. */
+  readonly reservation?: Reservation | undefined;
 }
 
 /** The shard itself, at index 0, or one of its fetchers. */
 interface Sender {
   readonly index: number;
-  readonly sending: Set<Waiter>;
+  readonly sending: Set<Waiter | Reservation>;
   /** Until when the object certainly runs. A fetcher that has been idle for longer must be started first. */
   runsUntil: number;
   restsUntil: number;
@@ -54,6 +56,7 @@ interface Sender {
 
 interface Waiter {
   readonly writesTo: string | undefined;
+  readonly reservation: Reservation | undefined;
   readonly resolve: (sender: Sender | undefined) => void;
 }
 
@@ -61,24 +64,23 @@ const newSender = (index: number): Sender => ({ index, sending: new Set(), runsU
 
 export class Pool {
   readonly #ports: PoolPorts;
-  readonly #maxOwn: number;
   readonly #own = newSender(0);
   readonly #fetchers = new Map<number, Sender>();
   /** Both queues have the oldest request first. The shard's limit on flights bounds them, and so the fetchers. */
   readonly #waitingForAny = new Set<Waiter>();
   readonly #waitingForOwn = new Set<Waiter>();
 
-  constructor(ports: PoolPorts, maxOwn: number = OWN_CONNECTIONS) {
+  constructor(ports: PoolPorts) {
     this.#ports = ports;
-    this.#maxOwn = maxOwn;
   }
 
   /** Sends a request on the first connection that becomes free. Rejects if the request fails or is cancelled. */
-  async send<Result>({ own, through, site, signal }: Ways<Result>): Promise<Result> {
+  async send<Result>({ own, through, site, signal, reservation }: Ways<Result>): Promise<Result> {
     for (let failed = 0; ; failed += 1) {
       const queue = through !== undefined && failed < FETCHERS_TRIED ? this.#waitingForAny : this.#waitingForOwn;
       const { promise, resolve } = Promise.withResolvers<Sender | undefined>();
-      const waiter = { writesTo: through === undefined ? site : undefined, resolve };
+      const writesTo = reservation?.writesTo ?? (through === undefined ? site : undefined);
+      const waiter = { writesTo, reservation, resolve };
       const cancel = (): void => void (queue.delete(waiter) && resolve(undefined));
       queue.add(waiter);
       if (signal?.aborted) cancel();
@@ -93,9 +95,21 @@ export class Pool {
         if (result !== undefined) return result;
       } finally {
         sender.sending.delete(waiter);
+        if (sender === this.#own && reservation?.isHeld) sender.sending.add(reservation);
         this.#assign();
       }
     }
+  }
+
+  /** Waits for a connection, and keeps it. Otherwise a hook's second write would queue behind all others' first ones. */
+  reserve(site: string, signal: CancelSignal | undefined): Promise<Reservation> {
+    const release = (): void => {
+      reservation.isHeld = false;
+      this.#own.sending.delete(reservation);
+      this.#assign();
+    };
+    const reservation = { writesTo: site, isHeld: true, release };
+    return this.send({ own: async () => reservation, signal, reservation });
   }
 
   /** Starts the first fetcher, so that the next burst does not wait for it. */
@@ -112,10 +126,13 @@ export class Pool {
     const [now, own, waiting] = [this.#ports.now(), this.#own, this.#waitingForAny];
     const isSoleWrite = ({ writesTo }: Waiter): boolean =>
       writesTo !== undefined && own.sending.values().every((other) => other.writesTo !== writesTo);
+    const takesReserved = ({ reservation }: Waiter): boolean =>
+      reservation !== undefined && own.sending.delete(reservation);
+    for (const queue of [this.#waitingForOwn, waiting]) give(own, Number.POSITIVE_INFINITY, queue, takesReserved);
     // mutant: no-connection-for-writes
-    give(own, this.#maxOwn + 1, this.#waitingForOwn, isSoleWrite);
-    give(own, this.#maxOwn, this.#waitingForOwn);
-    give(own, this.#maxOwn, waiting);
+    give(own, OWN_CONNECTIONS + 1, this.#waitingForOwn, isSoleWrite);
+    give(own, OWN_CONNECTIONS, this.#waitingForOwn);
+    give(own, OWN_CONNECTIONS, waiting);
     let [starting, resting] = [0, 0];
     for (let index = 1; waiting.size > starting * FETCHER_CONNECTIONS; index += 1) {
       if (starting === MAX_STARTING || resting === MAX_RESTING) return;

@@ -100,6 +100,14 @@ test("a write that still waits for a connection when its client gives up is neve
   expect(sent).toBe(sentInTime);
 });
 
+test("writes that wait for a connection are refused once a hanging origin's breaker has opened", async () => {
+  const page = { takes: HOUR };
+  const { site } = await siteOf({ page, route: { residency: ["enam"] }, origin: { headerTimeoutSeconds: 10 } });
+  const posts = await site.until(site.visits(60, 500, (one) => ({ path: `/order/${one}`, method: "POST" })));
+  expect(slowest(posts)).toBeLessThan(40_000);
+  expect(site.requests.filter((path) => path.startsWith("/order/")).length).toBeLessThanOrEqual(15);
+});
+
 /** The longest wait of a near and a far checkout under residency, beside ten slow requests. */
 async function checkoutBeside(method, url, mutant) {
   const pageAt = (path) => (path.startsWith("/report") ? { takes: 20_000, cacheControl: "private" } : {});

@@ -105,15 +105,15 @@ describe("a hook for a write under residency", () => {
     const writes = visits.map((_, one) => site.requests.filter((path) => path.split("/")[2] === `${one}`).length);
     expect(new Set(writes)).toEqual(new Set([2, 0]));
     // Only the hooks that were running at the deadline are carried out for nobody.
-    expect(visits.filter(({ status }, one) => status !== 200 && writes[one] > 0).length).toBeLessThanOrEqual(4);
+    expect(visits.filter(({ status }, one) => status !== 200 && writes[one] > 0).length).toBeLessThanOrEqual(3);
   });
 
   test("that never returns blocks other writes only until its timeout", async () => {
     const site = await siteOf((request, next) =>
-      request.url.endsWith("/4") ? next(request) : new Promise(() => undefined),
+      request.url.endsWith("/3") ? next(request) : new Promise(() => undefined),
     );
-    const visits = await site.until(site.visits(5, 10, order));
-    expect(visits.map(({ status }) => status)).toEqual([504, 504, 504, 504, 200]);
+    const visits = await site.until(site.visits(4, 10, order));
+    expect(visits.map(({ status }) => status)).toEqual([504, 504, 504, 200]);
   });
 });
 
