@@ -28,7 +28,7 @@ export interface HookedAttempt extends Pick<OriginRequest<never>, "stored" | "is
   readonly context: AttemptContext;
   readonly after: After;
   /** The pool for the hook's own requests. Only a shard has one. */
-  readonly connections?: Pick<Connections, "send"> | undefined;
+  readonly connections?: Connections | undefined;
   /** Throws at once if the request cannot go to this origin. Rejects if the origin fails. */
   send(request: Request): Promise<Response>;
 }

@@ -108,6 +108,14 @@ describe("a hook for a write under residency", () => {
     expect(visits.filter(({ status }, one) => status !== 200 && writes[one] > 0).length).toBeLessThanOrEqual(3);
   });
 
+  test("does not wait for a call that it leaves running", async () => {
+    const site = await siteOf((request, next, fetch) => {
+      void fetch(audit(request));
+      return next(request);
+    });
+    expect(slowest(await site.until(site.visits(3, 10, order)))).toBeLessThan(4_500);
+  });
+
   test("that never returns blocks other writes only until its timeout", async () => {
     const site = await siteOf((request, next) =>
       request.url.endsWith("/3") ? next(request) : new Promise(() => undefined),
