@@ -100,6 +100,22 @@ test("a write that still waits for a connection when its client gives up is neve
   expect(sent).toBe(sentInTime);
 });
 
+test("a write's wait in a far region leaves the shield less time to send it", async () => {
+  const sentAt = new Map();
+  const pageAt = (path) => {
+    if (!path.startsWith("/page/")) return {};
+    sentAt.set(path, site.time.now);
+    return { takes: 4_000, cacheControl: "private" };
+  };
+  const { site } = await siteOf({ pageAt, route: { storePost: "explicit" } });
+  const began = site.time.now;
+  const post = (one) => ({ path: `/page/${one}`, method: "POST", from: one % 2 ? "AMS" : "IAD" });
+  const posts = await site.until(site.visits(200, 700, post));
+  await site.pass(200_000);
+  expect(posts.map(({ status }) => status)).toContain(504);
+  expect(posts.filter(({ took }, one) => sentAt.get(`/page/${one}`) > began + one * 700 + took)).toHaveLength(0);
+});
+
 test("writes that wait for a connection are refused once a hanging origin's breaker has opened", async () => {
   const page = { takes: HOUR };
   const { site } = await siteOf({ page, route: { residency: ["enam"] }, origin: { headerTimeoutSeconds: 10 } });
