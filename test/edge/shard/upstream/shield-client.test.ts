@@ -69,6 +69,13 @@ describe("a miss", () => {
     expect(contexts).toMatchObject([{ tier: "shield", vector: { weur: 7 } }]);
   });
 
+  test("has only the rest of its budget for a second attempt", async () => {
+    const now = () => epochMillis(calls.length * 1_000);
+    const { client, calls, contexts } = shardIn("apac", (call) => (call === 0 ? BEHIND : RESPONSE), { now });
+    await client.fetch(await miss({ budgetMillis: millis(9_000) }));
+    expect(contexts.map(({ budgetMillis }) => budgetMillis)).toEqual([9_000, 7_000]);
+  });
+
   test("goes straight to the origin in the first shield's own region", async () => {
     const { client, calls } = shardIn("enam", () => RESPONSE);
     expect(await client.fetch(await miss())).toBe(FROM_ORIGIN);
