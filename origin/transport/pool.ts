@@ -60,6 +60,9 @@ interface Waiter {
   readonly resolve: (sender: Sender | undefined) => void;
 }
 
+/** Names an origin's host, whose writes share connections. */
+export const siteOf = (origin?: string, clientHost?: string): string => `${origin} ${clientHost}`;
+
 const newSender = (index: number): Sender => ({ index, sending: new Set(), runsUntil: 0, restsUntil: 0 });
 
 export class Pool {
