@@ -8,7 +8,7 @@ import type { Account } from "./account.node.ts";
 import type { LiveWorker } from "./what-is-live.ts";
 
 /** The oldest release whose nodes work beside this one's. */
-const OLDEST_PEER = { number: "0.28", commit: "be4baf4a6" };
+const OLDEST_PEER = { number: "0.29", commit: "7b096696f" };
 
 /** Whether a script is of a release before `OLDEST_PEER`. False if its form is unknown. */
 function isTooOld(script: string): boolean {

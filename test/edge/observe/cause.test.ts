@@ -46,6 +46,6 @@ test("a new URL with a query, and one whose response is too large, have causes o
   expect([cause(true, false), cause(false, true)]).toEqual(["query", "too-large"]);
 });
 
-test("a miss at a shard of 0.28, which reports no outcome, is still counted", () => {
+test("a miss for which no tier reports an outcome is still counted", () => {
   expect(causeOf({ outcome: "miss", by: "origin" }, [], { hasQuery: () => false, isTooLarge: false })).toBe("other");
 });
