@@ -4,7 +4,7 @@
 // is also on their responses for missing files, such as the start page of a single-page application. Such a response
 // must not survive the deployment that brings the file.
 
-import { listsDirective } from "./cache-control.ts";
+import { saysImmutable } from "./cache-control.ts";
 import type { StoredResponse } from "./stored-response.ts";
 
 type Head = Pick<StoredResponse, "status" | "headers">;
@@ -18,5 +18,5 @@ export const hasFile = ({ status, headers }: Head): boolean =>
 /** Whether a response is an immutable file. It depends on no setting, so all tiers and versions agree. */
 export function isImmutable(response: Head): boolean {
   // mutant: pages-are-spared
-  return hasFile(response) && listsDirective(response.headers, "immutable");
+  return hasFile(response) && saysImmutable(response.headers);
 }

@@ -89,6 +89,36 @@ describe("RFC 9111 section 4.2.1: of repeated directives the stricter counts", (
   });
 });
 
+describe("a directive without its comma", () => {
+  test.each<[string, Partial<Directives>]>([
+    ["private; max-age=600", { private: true, intendedAge: 600 as never }],
+    ["no-store no-cache", { noStore: true, noCache: true }],
+    ["max-age=60, PRIVATE;", { private: true, maxAge: 60 as never }],
+    ["Cache-Control: no-store", { noStore: true }],
+    ['"private, must-revalidate"', { private: true, mustRevalidate: true }],
+    ["max-age=60, public; stale-if-error=0", { maxAge: 60 as never, staleIfError: 0 as never }],
+    ["public; s-maxage=0", { sMaxAge: 0 as never }],
+    ["max-age: 0", { maxAge: 0 as never }],
+  ])("restricts: %j", (value, expected) => {
+    expect(parseCacheControl(value)).toEqual({ ...NO_DIRECTIVES, ...expected });
+  });
+
+  test("permits nothing", () => {
+    const value = "must-understand; public; max-age=60; stale-while-revalidate=60; stale-if-error=60";
+    expect(parseCacheControl(value)).toEqual({ ...NO_DIRECTIVES, intendedAge: 60 });
+  });
+
+  test.each([
+    'note="not private, no-store"',
+    'note="a \\" private"',
+    "x-private-build",
+    "scope=private",
+    "no-cache-ish",
+  ])("is not seen in %j", (value) => {
+    expect(parseCacheControl(value)).toEqual(NO_DIRECTIVES);
+  });
+});
+
 describe("an arbitrary value", () => {
   const text = fc.string({ unit: "binary-ascii", maxLength: 200 });
 
@@ -122,7 +152,12 @@ describe("an arbitrary value", () => {
 
   it("takes linear time, for any quotes and spaces", () => {
     // A parser with quadratic cost would take minutes here and exceed the test's time limit.
-    for (const value of [`"${'\\"'.repeat(500_000)}`, `a${" ".repeat(1_000_000)}b`, '"a",'.repeat(250_000)]) {
+    for (const value of [
+      `"${'\\"'.repeat(500_000)}`,
+      `a${" ".repeat(1_000_000)}b`,
+      '"a",'.repeat(250_000),
+      `a="${'b=\\"'.repeat(250_000)}`,
+    ]) {
       expect(parseCacheControl(`${value}, private`).private).toBe(true);
     }
   });
