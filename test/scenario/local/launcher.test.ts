@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Agent, request } from "undici";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { RegionId } from "../../../config/runtime/geo/regions.ts";
 import { MiB } from "../../../config/runtime/units.ts";
 import type { RegionStatus } from "../../../control-plane/local/admin.node.ts";
@@ -21,6 +21,7 @@ import { DEFAULT_CONFIG, loadConfiguration } from "../../../control-plane/local/
 import { StateFolder } from "../../../control-plane/local/state/state-folder.node.ts";
 import { isAlive } from "../../../control-plane/local/supervision/processes.node.ts";
 import { freeFrontDoor } from "../../fixtures/free-ports.node.ts";
+import { temporaryFolder } from "../../fixtures/scoped.node.ts";
 
 const STAND_IN = fileURLToPath(new URL("../../fixtures/stand-in-region.js", import.meta.url));
 const LAUNCH_ALONE = fileURLToPath(new URL("../../fixtures/launch-alone.node.ts", import.meta.url));
@@ -284,6 +285,24 @@ describe("a start", () => {
     expect(await readdir(other)).not.toContain("run.json");
     blocker.close();
     await rm(other, { recursive: true, force: true });
+  });
+
+  it("ignores the OpenTelemetry variables that a shell has for other programs", async () => {
+    // workerd exits if it reads any of these values.
+    vi.stubEnv("OTEL_EXPORTER_OTLP_ENDPOINT", "127.0.0.1:4317");
+    vi.stubEnv("OTEL_EXPORTER_OTLP_PROTOCOL", "grpc");
+    vi.stubEnv("OTEL_TRACES_SAMPLER_ARG", "endpoint=http://127.0.0.1:14250");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const stateFolder = temporaryFolder();
+    const other = await launch({
+      ...options,
+      regions: ["weur"],
+      frontDoor: secondDoor,
+      stateFolder,
+      onEvent: () => undefined,
+    });
+    const { status } = await fetch(`${other.frontDoor}/reset?token=secret`).finally(() => other.stop());
+    expect(status).toBe(200);
   });
 
   it("with a region that the configuration does not have, or without any region, is a usage error", async () => {

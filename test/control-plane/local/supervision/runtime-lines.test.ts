@@ -109,6 +109,7 @@ describe("a runtime that did not start", () => {
   test.each([
     ['{"level":"error","message":"the \\"port\\"\\nis taken"}', 'the "port" is taken'],
     ["", "its runtime exited at once"],
+    ["It failed.\nRuntime stderr:\nA=b: unknown\n", "its runtime exited at once, and wrote: A=b: unknown"],
   ])("for another reason reports its output: %s", (written, words) => {
     expect(whyNotStarted(written, "/m")).toBe(words);
   });
