@@ -1,4 +1,4 @@
-// `warmRegions: "brief"`, which `init` writes for a file server: what travels, and what that costs.
+// `warmRegions: "brief"`, for a file server that is purged after each change: what travels, and what that costs.
 
 import { expect, test } from "vitest";
 import { WARMED } from "../../control-plane/cost/bill.ts";
