@@ -23,7 +23,9 @@ const site = useSite(
     },
     regions: { weur: { jurisdiction: "eu" }, enam: {}, apac: {} },
     routes: [
-      ...["stopped", "unknown", "breaking"].map((name) => ({ name, origin: name, match: { paths: [`/${name}/*`] } })),
+      ...["stopped", "unknown"].map((name) => ({ name, origin: name, match: { paths: [`/${name}/*`] } })),
+      // A response that is never fresh is shared only with `sameForAll`.
+      { name: "breaking", origin: "breaking", match: { paths: ["/breaking/*"] }, sameForAll: true },
       { name: "bound", origin: "site", match: { paths: ["/bound/*"] }, residency: ["weur"] },
     ],
   },

@@ -41,6 +41,7 @@ beforeAll(async () => {
       regions: { weur: {}, enam: {} },
       routes: [
         { name: "untouched", origin: "plain", match: { paths: ["/untouched/*"] }, compress: "off" },
+        { name: "vouched", origin: "plain", match: { paths: ["/stale.css"] }, sameForAll: true },
         { name: "pages", origin: "plain" },
       ],
     },
@@ -183,10 +184,10 @@ describe("text that the origin sends plain", () => {
     expect((await get("/known", "br", { "if-none-match": '"v2"' })).status).toBe(200);
   });
 
-  // Without `stale-if-error`, a response that is never fresh is not shared.
+  // Its route has `sameForAll`, without which a response that is never fresh is not shared.
   publish("/stale.css", {
     body: TEXT,
-    headers: { "content-type": "text/css", etag: '"v1"', "cache-control": "max-age=0, stale-if-error=600" },
+    headers: { "content-type": "text/css", etag: '"v1"', "cache-control": "max-age=0" },
   });
   test("is revalidated with the origin's own tag, and keeps its encoding", async () => {
     const first = await get("/stale.css", "br");

@@ -14,7 +14,9 @@ beforeAll(async () => {
   const regions = { weur: { shards: 1 }, enam: { shards: 1 }, apac: { shards: 1 } };
   const shop = { url: origin.url, shield: "enam" as const };
   // With copies, edges would serve some requests, and send others for leases.
-  const routes = [{ name: "all", origin: "shop", edgeCache: "never" as const, ttl: { staleIfErrorSeconds: 60 } }];
+  const all = { name: "all", origin: "shop", edgeCache: "never" as const, ttl: { staleIfErrorSeconds: 60 } };
+  // A file that is never fresh is shared only with `sameForAll`.
+  const routes = [{ ...all, name: "styles", match: { paths: ["*.css"] }, sameForAll: true }, all];
   miniflare = await launchScript(new URL("./objects/recorded.worker.ts", import.meta.url), {
     origins: { shop },
     regions,

@@ -3,6 +3,7 @@
 // words the reason. Private and bypassed pages are meant to need their origin, and are left out.
 
 import { seconds as asSeconds, toMillis } from "../../../config/runtime/units.ts";
+import type { Route } from "../../../config/schema/schema.ts";
 import { conflictsOfPageSeconds } from "../../../edge/advice/page-check.ts";
 import type { Directives } from "../../../edge/http/cache-control.ts";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
@@ -10,6 +11,8 @@ import { decideStore, type StoreDecision } from "../../../edge/http/store.ts";
 import { type Policy, policyOf } from "../../../edge/http/stored-response.ts";
 import { selectDirectives } from "../../../edge/http/targeted.ts";
 import { routeForUrl } from "../../../edge/request/cache-key.ts";
+import { isReusable } from "../../../edge/sharing/suitability.ts";
+import { visitorOf } from "../../../edge/sharing/visitor.ts";
 import { headersOf, htmlOf, type SeenResponse, sentAt } from "../../site/response.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
 import { RETENTION_SECONDS } from "./lifetimes.ts";
@@ -26,11 +29,14 @@ export const checkOutage = (info: SiteInfo): CheckResult[] =>
 function outageOf(observed: ObservedUrl): CheckResult[] {
   const { url, plan, direct } = observed;
   const [page, route] = [direct[0].at(-1), routeForUrl(plan.route, url.href)];
-  if (page?.status !== 200 || htmlOf(page) === "" || route.mode !== "cache") return [];
+  if (page?.status !== 200 || route.mode !== "cache") return [];
   const policy = policyOf(route, RETENTION_SECONDS);
   const decision = decisionOn(url, page, policy);
   if (decision.kind === "refuse" && !["no-freshness", "never-usable"].includes(decision.reason)) return [];
   const { directives } = selectDirectives(headersOf(page), policy.targets);
+  if (directives.staleIfError && !hasHits(observed) && isNeverShared(url, route, decision, page, policy))
+    return [UNCOVERED];
+  if (htmlOf(page) === "") return [];
   const seconds = staleSeconds(decision);
   const forced = staleSeconds(decisionOn(url, page, { ...policy, forceStaleIfError: true }));
   const setting = `ttl.forceStaleIfError: true on the route ${route.name}`;
@@ -65,6 +71,13 @@ function decisionOn(url: URL, page: SeenResponse, policy: Policy): StoreDecision
   return decideStore(request, { status: page.status, headers, bornAt: at, receivedAt: at }, policy);
 }
 
+/** Whether no visitor gets a stored response, because it is never fresh. */
+function isNeverShared(url: URL, route: Route, decision: StoreDecision, page: SeenResponse, policy: Policy): boolean {
+  if (decision.kind === "refuse") return true;
+  const stored = { status: page.status, headers: headersOf(page), freshness: decision.freshness };
+  return !isReusable(stored, visitorOf(HeadersList.from([]), { url: url.href }, route), policy);
+}
+
 /**
  * How long a page may be served stale in an outage. `stale-while-revalidate` counts too, because it outlasts a failed
  * refresh.
@@ -76,6 +89,12 @@ const staleSeconds = (decision: StoreDecision): number =>
 
 const failure = (when: string, reason: string, advice: string): CheckResult =>
   warning(CHECK, `in an outage, the cache stops serving ${when}, because ${reason}`, advice);
+
+const UNCOVERED = failure(
+  "at once",
+  "stale-if-error has no effect on a response that is never fresh",
+  "If all guests may get the same response, let the origin send Cache-Control: max-age=1 with its stale-if-error",
+);
 
 function whyForbidden({ mustRevalidate, proxyRevalidate }: Directives): string {
   if (mustRevalidate) return "the origin sends must-revalidate";

@@ -31,6 +31,11 @@ test.each([
   ["max-age=60", { maxStaleSeconds: 0 }, "hit", /^warning .*maxStaleSeconds: 0/],
   ["max-age=0, must-revalidate", FORCED, "fwd=stale", /^warning .*at once.*no TTL.*pageSeconds/],
   ["max-age=0, must-revalidate", { ...FORCED, pageSeconds: 60 }, "hit", /^ok /],
+  ["max-age=0, stale-if-error=600", {}, "fwd=uri-miss", /^warning .*at once.*stale-if-error has no effect.*max-age=1/],
+  ["s-maxage=0, stale-if-error=600", {}, "fwd=uri-miss", /^warning .*at once.*stale-if-error has no effect/],
+  ["max-age=0, stale-if-error=600", { pageSeconds: 60 }, "hit", /^ok .* 600 s/],
+  ["max-age=1, stale-if-error=600", {}, "hit", /^ok .* 600 s/],
+  ["private, stale-if-error=600", {}, "fwd=uri-miss", /^$/],
   ["no-cache", FORCED, "fwd=stale", /^warning .*at once.*no-cache/],
   ["", {}, "fwd=uri-miss", /^warning .*no TTL.*on the route \S+$/],
   [
@@ -50,6 +55,11 @@ test.each([
     siteWith({ "cache-control": value, "cache-status": `meridian-shard;${status}` }, { ttl }),
   );
   expect(results.map(({ severity, detail, advice }) => `${severity} ${detail} ${advice}`).join()).toMatch(expected);
+});
+
+test("data that is never fresh gets the warning about its stale-if-error too", () => {
+  const headers = { "content-type": "application/json", "cache-control": "max-age=0, stale-if-error=600" };
+  expect(checkOutage(siteWith(headers))).toMatchObject([{ detail: expect.stringContaining("has no effect") }]);
 });
 
 test("pageSeconds is not advised for a page that it leaves out", () => {

@@ -43,6 +43,14 @@ test.each([
     hits: [0, 58],
   },
   {
+    loss: "pages that are never fresh, despite their stale-if-error",
+    origin: always({ ...HTML, "cache-control": "max-age=0, stale-if-error=600" }),
+    visit: () => page(),
+    line: "ttl: { pageSeconds: 300, pageStaleSeconds: 3600 },",
+    risk: /without a TTL its stale-if-error does not help in an outage/,
+    hits: [0, 58],
+  },
+  {
     loss: "generated files without a TTL",
     origin: always({ "content-type": "image/png" }),
     visit: () => picture(),

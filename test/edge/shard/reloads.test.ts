@@ -45,7 +45,7 @@ describe("a reload", () => {
     ["shard", (world) => world.send("/page", RELOAD).then(textOf)],
     ["edge", async (world) => (await world.visit(RELOAD)).slice(-1)],
   ])("at the %s", (_, reload) => {
-    test.each(["max-age=600", "max-age=0, public, stale-if-error=60"])(
+    test.each(["max-age=600", "max-age=0, public, stale-while-revalidate=60"])(
       "does not join an earlier revalidation of a response with %j, and shares the next one",
       async (control) => {
         const world = await stored(control);

@@ -44,6 +44,11 @@ describe.each([
   "no-cache",
   "public, max-age=0, must-revalidate",
   "no-cache, stale-if-error=600",
+  "max-age=0, stale-if-error=600",
+  "public, s-maxage=0, stale-if-error=600",
+  "private; max-age=600",
+  "no-store no-cache",
+  "public; max-age=0",
   "max-age=0, must-revalidate, stale-if-error=600",
 ])("with %s", (cacheControl) => {
   describe.each([{}, { forward: "all" }, { ttl: { staleIfErrorSeconds: 600 } }])("on a route with %j", (route) => {
@@ -64,7 +69,8 @@ test.each<[object, string, keyof typeof TYPES]>([
   [{ ttl: { assetSeconds: 300 } }, "public, max-age=0", "png"],
   [{ sameForAll: true }, "no-cache", "png"],
   [{ images: {} }, "no-cache", "png"],
-  [{}, "max-age=0, stale-if-error=600", "js"],
+  [{ sameForAll: true }, "max-age=0, stale-if-error=600", "js"],
+  [{}, "max-age=1, stale-if-error=600", "js"],
   [withPages(), "no-cache", "js"],
   [withPages(["site.test"]), "no-cache", "js"],
   [withPages(["*.test"], ["site.test"]), "no-cache", "js"],

@@ -15,8 +15,8 @@ const RANGES = 10;
 const RANGE_BYTES = 16 * KiB;
 const REQUESTED_BYTES = RANGES * RANGE_BYTES;
 const [HOUR, NO_LIFETIME] = ["public, max-age=3600", "public, max-age=0"];
-/** Permits sharing, although each request must be revalidated. */
-const FOR_OUTAGES = `${NO_LIFETIME}, stale-if-error=600`;
+/** Permits sharing a file without a lifetime, although each request must be revalidated. */
+const PUBLIC_FILES = { sameForAll: true };
 const BROWSER = { ...fetchHeaders(), "accept-encoding": "identity" };
 const DATE = { "last-modified": "Mon, 01 Dec 2025 10:00:00 GMT" };
 
@@ -157,15 +157,6 @@ describe.each([
     expect(bytes).toBeLessThanOrEqual(oneFetch);
   });
 
-  test.each([
-    ["weak", 0],
-    ["changing weak", REQUESTED_BYTES],
-  ] as const)("is fetched once without a lifetime if its tag is %s", async (validator, later) => {
-    const site = new FileSite(total, validator, FOR_OUTAGES, route);
-    expect((await site.read()).bytes).toBeLessThanOrEqual(oneFetch);
-    expect(await site.read()).toEqual({ requests: RANGES, bytes: later });
-  });
-
   test("is not fetched without a lifetime and a validator, also after downloads", async () => {
     const site = new FileSite(total, "none", NO_LIFETIME, route);
     expect(await site.read()).toEqual(AS_REQUESTED);
@@ -175,20 +166,36 @@ describe.each([
   });
 });
 
-test("a file that is never fresh costs its origin exactly the visitors' ranges", async () => {
-  const site = new FileSite(MEDIUM, "weak", NO_LIFETIME);
-  expect([await site.read(), await site.read()]).toEqual([AS_REQUESTED, AS_REQUESTED]);
-});
+test.each([NO_LIFETIME, `${NO_LIFETIME}, stale-if-error=600`])(
+  "a file with %s costs its origin exactly the visitors' ranges",
+  async (control) => {
+    const site = new FileSite(MEDIUM, "weak", control);
+    expect([await site.read(), await site.read()]).toEqual([AS_REQUESTED, AS_REQUESTED]);
+  },
+);
 
 describe("a stored file without a lifetime", () => {
+  test.each([
+    [SMALL, "weak", PUBLIC_FILES, 0],
+    [MEDIUM, "weak", PUBLIC_FILES, 0],
+    [MEDIUM, "weak", { forward: "all" }, 0],
+    [SMALL, "changing weak", PUBLIC_FILES, REQUESTED_BYTES],
+    [MEDIUM, "changing weak", PUBLIC_FILES, REQUESTED_BYTES],
+    [MEDIUM, "changing weak", { forward: "all" }, REQUESTED_BYTES],
+  ] as const)("of %i bytes is fetched once if its tag is %s, under %j", async (total, validator, route, later) => {
+    const site = new FileSite(total, validator, NO_LIFETIME, route);
+    expect((await site.read()).bytes).toBeLessThanOrEqual(total + MiB + REQUESTED_BYTES);
+    expect(await site.read()).toEqual({ requests: RANGES, bytes: later });
+  });
+
   test("is not fetched again for a range if the origin ignores conditions", async () => {
-    const site = Object.assign(new FileSite(MEDIUM, "weak", FOR_OUTAGES), { ignoresConditions: true });
+    const site = Object.assign(new FileSite(MEDIUM, "weak", NO_LIFETIME, PUBLIC_FILES), { ignoresConditions: true });
     await site.read();
     expect(await site.read()).toEqual(AS_REQUESTED);
   });
 
   test("is replaced by its next version after ten minutes of ranges", async () => {
-    const site = new FileSite(MEDIUM, "weak", FOR_OUTAGES);
+    const site = new FileSite(MEDIUM, "weak", NO_LIFETIME, PUBLIC_FILES);
     await site.read();
     site.validators = () => ({ ...DATE, etag: 'W/"2"' });
     expect((await site.get({ range: "bytes=0-9" })).response.headers.get("etag")).toBe('W/"2"');
@@ -198,14 +205,14 @@ describe("a stored file without a lifetime", () => {
   });
 
   test("gives each client of a crowd its own range if the origin does not confirm it", async () => {
-    const site = new FileSite(SMALL, "changing weak", FOR_OUTAGES);
+    const site = new FileSite(SMALL, "changing weak", NO_LIFETIME, PUBLIC_FILES);
     await site.read();
     const responses = await Promise.all(["0-2", "4-8", "0-2"].map((range) => site.get({ range: `bytes=${range}` })));
     expect(responses.map(({ text }) => text)).toEqual(["the", "tiles", "the"]);
   });
 
   test("is revalidated without a range that an origin may refuse", async () => {
-    const site = new FileSite(SMALL, "changing weak", FOR_OUTAGES);
+    const site = new FileSite(SMALL, "changing weak", NO_LIFETIME, PUBLIC_FILES);
     await site.read();
     const { text, cache } = await site.get({ range: `bytes=${"0".repeat(16)}-2` });
     expect([text, cache]).toEqual(["the", expect.stringContaining("fwd-status=200")]);

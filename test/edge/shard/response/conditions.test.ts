@@ -7,7 +7,7 @@ const BROWSER = { "user-agent": "Mozilla/5.0" };
 const MODIFIED = "Mon, 01 Jan 2001 00:00:00 GMT";
 const FILE = {
   "content-type": "application/json",
-  "cache-control": "public, max-age=0, stale-if-error=600",
+  "cache-control": "public, max-age=0, stale-while-revalidate=600",
   etag: '"a"',
   "last-modified": MODIFIED,
 };
