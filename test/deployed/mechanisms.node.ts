@@ -344,9 +344,15 @@ export const MECHANISMS: readonly Mechanism[] = [
     name: "the adaptive limit",
     mutant: "no-adaptive-limit",
     situation: "a crawler asks five workers for 30 new URLs a second, and waits for no answer",
-    counts: "the most requests at the origin",
+    counts: "the most requests at the origin, as the mean of four seeds",
     atMost: 80,
-    play: async (script) => (await shortDay(script, { crawls: 30, seconds: 6, leavesMillis: 300 })).mostAtOnce,
+    async play(script) {
+      const seeds = [1, 2, 3, 4];
+      let sum = 0;
+      for (const seed of seeds)
+        sum += (await shortDay(script, { seed, crawls: 30, seconds: 6, leavesMillis: 300 })).mostAtOnce;
+      return sum / seeds.length;
+    },
   },
   {
     name: "an adaptive limit for private pages with new queries",

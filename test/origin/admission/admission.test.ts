@@ -97,7 +97,8 @@ test("a crawler of one page leaves slots to that page's visitors", async () => {
 });
 
 test.each([
-  ["page", 11],
+  ["crawl", 11],
+  ["page", 40],
   ["data", 40],
 ])("an origin that is silent about ten requests of the kind %s gets %i of 40", async (wants, count) => {
   const site = siteWith();
@@ -107,24 +108,25 @@ test.each([
   expect(site.sent()).toHaveLength(count);
 });
 
-test("a few slow pages of a quiet site hold back no others", async () => {
+test("a few slow pages of a quiet site hold back no crawler", async () => {
   const site = siteWith();
   await site.burst(5, "/shop/reports");
   await site.world.advance(6_000);
-  await site.burst(10, "/shop");
+  await site.burst(10, "/shop", { wants: "crawl" });
   expect(site.sent()).toHaveLength(15);
 });
 
 test.each([
-  ["ends the adaptive limit that silence has caused", 0, 10, 35],
+  ["ends the limit that silence has caused", 0, 10, 35],
   ["frees the places of the pages that it has overtaken", 2, 0, 27],
-])("a prompt response %s", async (_, before, after, count) => {
-  const site = siteWith();
-  await site.burst(24, "/shop/reports");
+])("a prompt response to a crawler %s", async (_, before, after, count) => {
+  const [site, crawl] = [siteWith(), { wants: "crawl" }];
+  await site.burst(24, "/shop/reports", crawl);
   await site.world.advance(6_000);
-  await site.burst(1 + before, "/shop/news");
+  await site.burst(1 + before, "/shop/news", crawl);
+  expect(site.sent()).toHaveLength(25);
   await site.respond(24);
-  await site.burst(after, "/shop");
+  await site.burst(after, "/shop", crawl);
   expect(site.sent()).toHaveLength(count);
 });
 
@@ -154,9 +156,8 @@ test("a crowd's page goes first, then a known one, then a new one, and then one 
 });
 
 test("a waiting visitor gets the room that a crawlers' queue gives to visitors", async () => {
-  const site = siteWith();
+  const site = await behind();
   await site.burst(6, "/shop");
-  await site.world.advance(5_500);
   await site.send("/search/1", { wants: "crawl" });
   await site.send("/shop/tea");
   expect(site.sent()).not.toContain("/shop/tea");
@@ -172,6 +173,24 @@ test("a popular page goes before URLs that are requested once, until such pages 
   for (const path of ["/popular-1", "/popular-2", "/popular-3"]) await send(path, 2_000);
   for (const index of [0, 1, 2]) await site.respond(index);
   expect(site.sent().slice(4)).toEqual(["/popular-1", "/popular-2", "/5"]);
+});
+
+test("a popular page also goes before the fills of a crawled path", async () => {
+  const site = siteWith({ maxConcurrent: 2 });
+  for (const path of ["/1", "/2", "/search?q=3"]) await site.send(path, { urgency: () => ({ isSpare: false }) });
+  await site.send("/cart", { lateFor: 2_000, urgency: () => ({ isSpare: true }) });
+  await site.respond(0);
+  expect(site.sent()).toEqual(["/1", "/2", "/cart"]);
+});
+
+test.each([
+  ["a guest of a popular page frees its slot at the headers", { lateFor: 2_000 }, 0],
+  ["any other visitor keeps its slot until the body ends", {}, 1],
+])("%s", async (_, more, running) => {
+  const site = siteWith();
+  await site.send("/popular", more);
+  await site.respond(0, 200, "a streamed page");
+  expect(site.client.state.running).toBe(running);
 });
 
 test("late guests wait until a request has passed the origin's queue, whose length is not taken for its latency", async () => {

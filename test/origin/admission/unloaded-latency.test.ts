@@ -1,20 +1,17 @@
-// Which slow responses a shard takes for the origin's latency without a queue.
+// How much of a slow response a shard takes for the origin's latency without a queue.
 
 import { expect, test } from "vitest";
 import { AdaptiveLimit } from "../../../origin/admission/adaptive-limit.ts";
 
 test.each([
-  ["a visitor's", { isCrawl: false, apart: 300 }, 3_000],
-  ["a slow crawler's", { isCrawl: true, apart: 500 }, 3_000],
-  ["a fast crawler's", { isCrawl: true, apart: 499 }, 400],
-  ["a fast crawler's lone", { isCrawl: true, apart: 499, isAlone: true }, 3_000],
-])("%s slow response after two quick ones: %j makes responses late above %i ms", (_, request, late) => {
-  const { isCrawl, apart, isAlone } = request;
-  const limit = new AdaptiveLimit();
-  if (!isAlone) limit.begin({ at: 1e12, isCrawl: false, mayBePoll: false });
-  for (const [index, took] of [100, 100, 2_000].entries()) {
-    const at = 1e12 + index * apart;
-    limit.begin({ at, isCrawl, mayBePoll: false })("responded", at + took);
-  }
+  [0, 3_000],
+  [1, 3_000],
+  [3, 1_500],
+  [39, 400],
+])("a response of 2 s beside %i other requests makes responses late above %i ms", (others, late) => {
+  const [limit, at] = [new AdaptiveLimit(), 1e12];
+  limit.begin({ at, mayBePoll: false })("responded", at + 100);
+  for (let other = 0; other < others; other += 1) limit.begin({ at: at + 100, mayBePoll: false });
+  limit.begin({ at: at + 100, mayBePoll: false })("responded", at + 2_100);
   expect(limit.lateAbove).toBe(late);
 });
