@@ -60,9 +60,10 @@ export const probesShape = z.strictObject({
   roundTrips: callsSchema.meta({ description: "The same for consecutive round trips between two objects" }),
   callsAtOnce: orError(z.int()).meta({ description: "How many of one object's calls were open at once" }),
   fetchMillis: orError(z.array(z.number())).meta({ description: "The times of concurrent HEADs for the last URL" }),
-  fetcher: orError(z.object({ startMillis: z.number(), callMillis: z.number() }))
-    .optional()
-    .meta({ description: "The times of an object's first and second call to a new fetcher. Release 0.28 omits it" }),
+  fetcher: orError(z.object({ startMillis: z.number(), callMillis: z.number() })).meta({
+    description: "The times of an object's first and second call to a new fetcher",
+  }),
+  fetcherRead: replySchema.optional().meta({ description: "The reply to a GET for the last URL through a fetcher" }),
   isUnlimited: z.boolean().optional().meta({ description: 'Whether MERIDIAN_CONNECTIONS is "unlimited"' }),
   urls: z
     .array(
@@ -111,7 +112,7 @@ export type ProbedClock = z.output<typeof clockSchema>;
 export type BodyEnd = z.output<typeof bodyEndSchema>;
 export type ProbeResults = Omit<z.output<typeof probesShape>, "acceptEncoding">;
 export type ProbedBodies = Exclude<ProbeResults["brokenBodies"], ProbeError>;
-export type FetcherTimes = Exclude<ProbeResults["fetcher"], ProbeError | undefined>;
+export type FetcherTimes = Exclude<ProbeResults["fetcher"], ProbeError>;
 /** `replies` has one reply for each of `PROBE_REQUESTS`, up to the first error. */
 export type UrlProbe = Exclude<ProbeResults["urls"][number], ProbeError>;
 export type RegionTimes = z.output<typeof regionTimesSchema>;

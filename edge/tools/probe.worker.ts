@@ -32,8 +32,9 @@ import { after, now, timersOfObject, within } from "../../config/runtime/time/ti
 import { type EpochMillis, millis } from "../../config/runtime/units.ts";
 import { originBinding } from "../../config/schema/origin-binding.ts";
 import type { Origin } from "../../config/schema/schema.ts";
+import type { Transport } from "../../origin/transport/connections.worker.ts";
 import { originSender } from "../../origin/transport/fetch.worker.ts";
-import { FetcherClient } from "../../origin/transport/fetcher.worker.ts";
+import { FetcherClient } from "../../origin/transport/fetcher-client.worker.ts";
 import { ownFetchMark, RETURNED_HEADER, withKnownHost } from "../../origin/transport/own-host.worker.ts";
 import { resolveOrigin } from "../../origin/transport/resolve-origin.ts";
 import { WorkerPorts } from "../serve/ports.worker.ts";
@@ -125,7 +126,7 @@ async function probeFetches(
   env: Environment,
   call: ProbeCall,
   requestedUrls: readonly ProbedUrl[],
-): Promise<Pick<ProbeResults, "urls" | "fetchMillis">> {
+): Promise<Pick<ProbeResults, "urls" | "fetchMillis" | "fetcherRead">> {
   const ports = new WorkerPorts(env);
   await ports.edge.version.renew(ports);
   const { origins } = ports.config();
@@ -141,11 +142,12 @@ async function probeFetches(
   );
   const target = targets.at(-1);
   if (target === undefined) return { urls, fetchMillis: { fault: "no origin was contacted" } };
+  const fetcherRead = await call<ProbedReply>(0, "/fetcher-read", target).catch(probeErrorOf);
   if (target.settings.maxConcurrent < LIMITS.probeBurst)
-    return { urls, fetchMillis: { fault: `the origin's maxConcurrent is below ${LIMITS.probeBurst}` } };
+    return { urls, fetcherRead, fetchMillis: { fault: `the origin's maxConcurrent is below ${LIMITS.probeBurst}` } };
   const burst = () => sendBurst(call, { kind: "fetches", target });
   // The first burst opens the connections, which would otherwise look like waiting.
-  return { urls, fetchMillis: await burst().then(burst).catch(probeErrorOf) };
+  return { urls, fetcherRead, fetchMillis: await burst().then(burst).catch(probeErrorOf) };
 }
 
 /** A barrier at which requests wait for each other. */
@@ -214,6 +216,8 @@ export class ProbeObject {
         return undefined;
       case "/fetcher":
         return this.#timeFetcher();
+      case "/fetcher-read":
+        return this.#readThroughFetcher(message as ProbeTarget);
       case "/chain":
         return this.#chain(message as number);
       case "/round-trips":
@@ -257,6 +261,21 @@ export class ProbeObject {
       return now() - sentAt;
     };
     return { startMillis: await timeCall(), callMillis: await timeCall() };
+  }
+
+  /** Sends a GET as a shard does that has no free connection. */
+  async #readThroughFetcher(target: ProbeTarget): Promise<ProbedReply> {
+    let hasFailed = false;
+    const transport: Transport = {
+      send: async (to, init) => {
+        const response = await this.#fetcher.send(to, init);
+        hasFailed = response === undefined;
+        return response ?? Promise.reject(new Error("the fetcher failed"));
+      },
+      call: (_binding, own) => own(),
+    };
+    const reply = await this.#send(target, PROBE_REQUESTS[0], transport);
+    return hasFailed ? { fault: "the fetcher handed no response back" } : reported(reply);
   }
 
   /**
@@ -383,9 +402,10 @@ export class ProbeObject {
   async #send(
     { origin, settings, path, clientHost, fields: headers }: ProbeTarget,
     request: { readonly method: string; readonly headers: ProbeTarget["fields"] },
+    transport?: Transport,
   ): Promise<ProbedReply> {
     const all = [...CHECK_HEADERS, ...Object.entries({ ...headers, ...request.headers })];
-    const send = originSender(this.#env, origin, settings, this.#after);
+    const send = originSender(this.#env, origin, settings, this.#after, "with-secrets", transport);
     const sending = send({
       method: request.method,
       path,

@@ -5,7 +5,7 @@
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import type { After } from "../../config/runtime/time/timers.ts";
 import type { OriginRequest } from "../ports.ts";
-import type { Connections } from "./connections.worker.ts";
+import type { Transport } from "./connections.worker.ts";
 
 /** The context that an attempt passes to the team's `fetchOrigin` (edge/own-code/public-types.worker.ts). */
 export interface AttemptContext<Env = Environment> {
@@ -28,7 +28,7 @@ export interface HookedAttempt extends Pick<OriginRequest<never>, "stored" | "is
   readonly context: AttemptContext;
   readonly after: After;
   /** The pool for the hook's own requests. Only a shard has one. */
-  readonly connections?: Connections | undefined;
+  readonly connections?: Transport | undefined;
   /** Throws at once if the request cannot go to this origin. Rejects if the origin fails. */
   send(request: Request): Promise<Response>;
 }

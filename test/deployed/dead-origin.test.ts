@@ -1,4 +1,4 @@
-// A quiet site's dead origin stays reported when its meter gets a new isolate, as at a deployment.
+// A dead origin is noticed behind stale pages, and stays reported when its meter gets a new isolate.
 
 import { expect, test } from "vitest";
 import { page, WholeSite } from "./whole-site.node.ts";
@@ -23,4 +23,19 @@ test("a dead origin is reported after its meter has restarted, until it responds
   await site.pass(120_000);
   site.deploy();
   expect(await stats()).not.toContain("failedSecondsAgo");
+});
+
+test("an origin that closes all connections opens its breaker within a minute, although stale pages hide it", async () => {
+  let isDown = false;
+  const respond = (): Response => {
+    if (isDown) throw new Error("Network connection lost.");
+    return new Response("tea", { headers: { "content-type": "text/html", "cache-control": "max-age=10" } });
+  };
+  const site = await WholeSite.start({ world: "one", respond });
+  const visits = (count: number) => site.steadily(count, 2_000, (n) => site.visit(`/part${n % 5}/page`));
+  await visits(20);
+  isDown = true;
+  expect((await visits(30)).filter(({ status }) => status !== 200)).toEqual([]);
+  await site.pass(20_000);
+  expect(await site.text("/metrics")).toMatch(/^meridian_origin_breaker_transitions_total\S*to="open"\S* [1-9]/m);
 });

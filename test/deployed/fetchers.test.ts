@@ -11,8 +11,8 @@ import { hang } from "./whole-site.node.ts";
 const scriptWith = await mutableScript();
 
 const HOUR = 3_600_000;
-/** How long a shard waits for a silent fetcher. */
-const SILENT_MILLIS = 4_000;
+/** How long a shard waits for a silent fetcher to accept an order, and how long afterwards. */
+const [SILENT_MILLIS, LOST_MILLIS] = [4_000, 20_000];
 const pages = (count, from) => (one) => ({ path: `/page/${one % count}`, from });
 const wrong = (visits) => visits.filter(({ status, text }, one) => status !== 200 || text !== `/page/${one}`);
 
@@ -177,8 +177,61 @@ test("a fetcher that falls silent after it has accepted orders delays at most si
   const visits = await site.until(site.visits(20, 10, pages(20)));
   expect(wrong(visits)).toEqual([]);
   expect(visits.filter(({ took }) => took > 1_500).length).toBeLessThanOrEqual(6);
-  expect(slowest(visits)).toBeGreaterThan(SILENT_MILLIS);
-  expect(slowest(visits)).toBeLessThan(2 * SILENT_MILLIS + 1_500);
+  expect(slowest(visits)).toBeGreaterThan(LOST_MILLIS);
+  expect(slowest(visits)).toBeLessThan(LOST_MILLIS + 1_500);
+});
+
+/** Passes a stream on, but none of its chunks while `pause` is pending. */
+const pausing = (body, pause) =>
+  body.pipeThrough(
+    new TransformStream({ transform: async (chunk, to) => to.enqueue(await pause().then(() => chunk)) }),
+  );
+
+test.each([
+  ["its heartbeats", "/send"],
+  ["its responses", "/take"],
+])("a fetcher's pause of 15 seconds that delays %s sends no read twice, and fails none", async (_, path) => {
+  let resumed: Promise<void> | undefined;
+  function pause() {
+    resumed ??= site.wait(15_000);
+    return resumed;
+  }
+  const fault = (request, handle) => {
+    if (!request.url.includes(path)) return undefined;
+    if (path === "/take") return pause().then(handle);
+    return handle().then((response) => new Response(pausing(response.body, pause), response));
+  };
+  const { site } = await siteOf({ fault, page: { ...UNCACHED, takes: 2_500 } });
+  const visits = await site.until(site.visits(15, 10, pages(15)));
+  expect([wrong(visits), site.requests.length]).toEqual([[], 15]);
+  expect(slowest(visits)).toBeGreaterThan(15_000);
+});
+
+test("a fetcher that stops taking calls delays only its own reads, and no hit", async () => {
+  let isStalled = false;
+  const pageAt = (path) => (path.startsWith("/page/") ? UNCACHED : {});
+  const { site } = await siteOf({
+    pageAt,
+    fault: (request, _, fetcher) => isStalled && fetcher === 1 && hang(request),
+  });
+  for (const _ of ["scout", "fill"]) await site.get("/news");
+  const reads = site.visits(200, 50, pages(200));
+  await site.pass(3_000);
+  isStalled = true;
+  const hits = await site.until(site.visits(30, 200, (one) => ({ path: "/news", isolate: one + 1 })));
+  const visits = await site.until(reads);
+  expect(wrong(visits)).toEqual([]);
+  expect(visits.filter(({ took }) => took > 2_000).length).toBeLessThanOrEqual(6);
+  expect(slowest(hits)).toBeLessThan(50);
+});
+
+test("a far burst passes the shield, however long it waits for its fetchers", async () => {
+  const fault = (request, handle) => request.url.includes("/start") && site.wait(1_500).then(handle);
+  const { site } = await siteOf({ fault, page: { ...UNCACHED, takes: 600 } });
+  const visits = await site.until(site.visits(150, 2, pages(150, "NRT")));
+  expect(wrong(visits)).toEqual([]);
+  expect(visits.filter(({ cacheStatus }) => !cacheStatus.includes("meridian-shield"))).toHaveLength(0);
+  expect(site.mostAtOnce).toBeLessThanOrEqual(96);
 });
 
 test("without fetchers, a shard does not take its own queue for an overloaded shield", async () => {

@@ -86,6 +86,7 @@ describe.each<[string, Partial<Rules>, Record<string, RegExp>]>([
       "connections to objects": /^ok: calls to objects count, and a whole object has 6/,
       "connections to origins": /^ok: a whole object has 6, so shards need fetchers/,
       "connections to fetchers": /^ok: a call takes \d+ ms, and the first one \d+ ms$/,
+      "reads through fetchers": /^ok: get the same status as a shard's own read: 200$/,
       "Accept-Encoding": /^ok: is rewritten to "br, gzip", and cf.clientAcceptEncoding has the client's value/,
       "host of site": /^ok: takes effect/,
       "cache before site": /^ok: Cloudflare's cache takes no part .* \/style.css/,
@@ -177,7 +178,8 @@ describe("the probes", () => {
     // The fetcher has the run's id where a shard's fetchers have the shard's number.
     const ofRun = expect.stringMatching(/^fetcher:weur:[\da-f-]{36}:1$/);
     const called = [...ofProbes, ...refused].map(({ to }) => to);
-    expect(called.filter((to) => !to.startsWith("probe:"))).toEqual([ofRun, ofRun]);
+    expect(called.filter((to) => !to.startsWith("probe:"))).toEqual([ofRun, ofRun, ofRun, ofRun]);
+    expect(platform.fetched.filter(({ from }) => from.startsWith("fetcher:"))).toHaveLength(1);
     const fetched = platform.fetched.filter(({ from }) => from.startsWith("probe:"));
     expect(fetched).toHaveLength(5 + 3 + 16);
     const elsewhere = fetched.filter(({ cf }) => cf?.resolveOverride === undefined);

@@ -46,6 +46,7 @@ export const REPEATED_TESTS: Readonly<Record<string, readonly string[]>> = {
     "test/platform/catch-up.test.ts",
     "test/platform/coders.test.ts",
     "test/platform/compression.test.ts",
+    "test/platform/fetchers.test.ts",
     "test/platform/own-code.test.ts",
     "test/platform/scenarios.test.ts",
     "test/scenario/abandoned.test.ts",

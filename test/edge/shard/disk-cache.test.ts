@@ -124,6 +124,38 @@ describe("after a restart", () => {
     expect(await stored(restarted(world), "/a")).toBe("one");
   });
 
+  describe("with a TTL under a minute", () => {
+    const BRIEF = { "cache-control": "max-age=10", etag: '"1"' };
+
+    /** Confirms the page after each pause, and returns how many rows that has written. */
+    async function confirmed(world: ShardWorld, pauses: readonly number[]): Promise<number> {
+      const before = world.diskCache.counts.written;
+      for (const pause of pauses) {
+        await world.pass(pause);
+        await fetchWith(world, "/a", BRIEF, "", { status: 304 });
+        await world.pass(1_000);
+      }
+      return world.diskCache.counts.written - before;
+    }
+
+    test("a page that the origin keeps confirming is served in an outage", async () => {
+      const world = new ShardWorld();
+      await written(world, "/a", "one", BRIEF);
+      await confirmed(world, [100_000, 100_000, 100_000, 100_000]);
+      await world.pass(100_000);
+      const again = restarted(world);
+      const response = again.send("/a");
+      (await again.only()).respond(502, {}, "down");
+      expect(await textOf(await response)).toBe("one");
+    });
+
+    test("its row is rewritten at most once a minute", async () => {
+      const world = new ShardWorld();
+      await written(world, "/a", "one", BRIEF);
+      expect(await confirmed(world, Array(12).fill(14_000))).toBe(3);
+    });
+  });
+
   test.each([
     ["a purge of its URL", { kind: "url", url: "http://site.test/a" }],
     ["a purge of its tag", { kind: "tag", tag: "news" }],

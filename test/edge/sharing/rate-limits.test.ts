@@ -122,6 +122,48 @@ test.each([{}, { "retry-after": "60" }])(
   },
 );
 
+test.each([{ status: 503 }, CLOSED])(
+  "an origin that refuses with %j gets fills again after a minute, whatever its Retry-After says",
+  async (how) => {
+    const limited = new Set([STRANGER_ADDRESS]);
+    const cdn = await purged(limited, { "retry-after": "600" }, how);
+    await inTurn(cdn);
+    limited.clear();
+    await cdn.pass(59_999);
+    await inTurn(cdn);
+    expect(cdn.records.at(-1)?.cause()).toBe("fill-limited");
+    expect(printed(adviceOn(cdn))).toContain(STRANGER_ADDRESS);
+    await cdn.pass(1);
+    expect((await inTurn(cdn))[2].cache).toContain("shard;hit");
+  },
+);
+
+test.each([500, 502])("a program that sends %i to fills gets no new fill each minute", async (status) => {
+  const cdn = await purged(new Set([STRANGER_ADDRESS]), {}, { status });
+  await inTurn(cdn);
+  cdn.seen.length = 0;
+  for (const _ of [1, 2, 3]) {
+    await cdn.pass(61_000);
+    expect(refused(await inTurn(cdn))).toEqual([]);
+  }
+  expect(cdn.values("x-forwarded-for")).not.toContain(STRANGER_ADDRESS);
+  expect(cdn.records.at(-1)?.cause()).toBe("fill-fails");
+  expect(printed(adviceOn(cdn))).toContain(STRANGER_ADDRESS);
+});
+
+test("a purged page is cached again while a balancer sends every second request to a dead server", async () => {
+  let turn: number | undefined;
+  const page = { body: "[]", headers: { "content-type": "application/json", "cache-control": "max-age=600" } };
+  const cdn = new TwoTiers({}, () => (turn !== undefined && turn++ % 2 === 0 ? { status: 502 } : page));
+  await inTurn(cdn);
+  cdn.purge({ kind: "everything" });
+  turn = 0;
+  const visits: Got[] = [];
+  for (let visit = 0; visit < 30; visit += 1) visits.push(await cdn.get("/a", {}, "GET", { address: CROWD[0] }));
+  expect(visits.filter(({ status }) => status !== 200).length).toBeLessThanOrEqual(2);
+  expect(visits.at(-1)?.cache).toContain("shard;hit");
+});
+
 describe.each(REFUSALS)("an origin that refuses with %j", (how) => {
   test.each([inTurn, atOnce, (cdn: TwoTiers) => atOnce(cdn, cdn.newEdge())])(
     "refuses only a visitor who is above their own limit (%#)",
@@ -132,19 +174,6 @@ describe.each(REFUSALS)("an origin that refuses with %j", (how) => {
       }
     },
   );
-
-  test("gets fills again after a minute, whatever its Retry-After says, and the owner is told the address", async () => {
-    const limited = new Set([STRANGER_ADDRESS]);
-    const cdn = await purged(limited, { "retry-after": "600" }, how);
-    await inTurn(cdn);
-    limited.clear();
-    await cdn.pass(59_999);
-    await inTurn(cdn);
-    expect(cdn.records.at(-1)?.cause()).toBe(how.status === 500 ? "fill-fails" : "fill-limited");
-    expect(printed(adviceOn(cdn))).toContain(STRANGER_ADDRESS);
-    await cdn.pass(1);
-    expect((await inTurn(cdn))[2].cache).toContain("shard;hit");
-  });
 
   test("is spared the crowd if it refuses everybody", async () => {
     const cdn = await purged(new Set([STRANGER_ADDRESS, ...CROWD]), {}, how);
