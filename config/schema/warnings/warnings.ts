@@ -10,6 +10,7 @@ import { checkHiddenRules } from "./hidden-rules.ts";
 import { checkNames } from "./literal-names.ts";
 import { checkPaths } from "./literal-paths.ts";
 import { checkOverridden } from "./overridden.ts";
+import { checkQueryRoutes } from "./query-routes.ts";
 import { checkResidency } from "./residency.ts";
 import { checkReach } from "./unreachable.ts";
 import { checkUnreadPages } from "./unread-pages.ts";
@@ -29,6 +30,7 @@ export function settingWarnings(config: Config): string[] {
     checkNames,
     checkReach,
     checkHiddenRules,
+    checkQueryRoutes,
     checkOverridden,
     checkUnreadPages,
     checkResidency,

@@ -21,8 +21,9 @@ export function edgeResponse(before: Before): Explanation["edgeAnswer"] {
     case "on":
       return undefined;
     case "refused": {
-      const { status, code, detail } = before.refusal;
-      return { status, reason: code, text: detail };
+      const { status, code, detail, rule } = before.refusal;
+      const text = rule === undefined ? detail : `The rule ${rule} of actions.block refuses this request.`;
+      return { status, reason: code, text };
     }
     case "responded": {
       const { what: reason, status, headers } = before;

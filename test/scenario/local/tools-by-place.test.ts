@@ -105,7 +105,7 @@ it("latency compares with the server of the place and host, and its page has the
 
 it.each([
   ["/tv", /no difference/],
-  ["/tv --from JP", /access rule of the route tv.*--from/],
+  ["/tv --from JP", /access or block refuses this visitor on the route tv.*--from/],
   ["/prices", /depends on the country.*--from/],
   ["/prices --from DE", /no difference/],
 ])("doctor --url %s reports %s", async (words, expected) => {
