@@ -15,7 +15,12 @@ function whyNoNetwork(text: string): string | undefined {
   return parsed.kind === "invalid" ? `must be ${parsed.detail}` : undefined;
 }
 
+export function whyTooMany(count: number): string | undefined {
+  if (count <= LISTED_NETWORKS) return undefined;
+  return `must have at most ${LISTED_NETWORKS} addresses in all, not ${count}; put a longer list into your zone's WAF`;
+}
+
 export const networkList = z
   .array(z.string().superRefine(rule(whyNoNetwork)))
   .min(1)
-  .max(LISTED_NETWORKS, `must have at most ${LISTED_NETWORKS} addresses; put a longer list into your zone's WAF`);
+  .superRefine(rule(({ length }) => whyTooMany(length)));

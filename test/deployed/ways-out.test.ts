@@ -44,6 +44,22 @@ const WAYS = {
     proof: /;hit/,
     has304: true,
   },
+  "a page of a route that a query chooses": {
+    file: { ...PAGE, name: "tea?v=2" },
+    route: { match: { when: { query: { v: ["2"] } } } },
+    proof: /;hit/,
+  },
+  "a listed language": {
+    file: PAGE,
+    route: { actions: { languages: ["de", "en"] } },
+    visit: { headers: { "accept-language": "fr,en-GB;q=0.5" } },
+    proof: /;hit/,
+  },
+  "a page beside a block": {
+    file: PAGE,
+    applied: { actions: { block: [{ addresses: ["192.0.2.7"] }] } },
+    proof: /;hit/,
+  },
   "a segment": {
     file: FILM,
     route: NO_COPIES,
@@ -126,6 +142,7 @@ describe.for(Object.entries(WAYS))("%s", ([, way]) => {
       await site.pass(300);
     }
     expect(site.source.statuses.includes(304)).toBe(way.has304 ?? false);
+    if (way.applied) await site.apply(way.applied);
     if (way.restarts) {
       await site.pass(20_000);
       site.deploy();

@@ -132,7 +132,8 @@ export class Site extends WholeSite {
   /** What the control API sends to an edge for `prefetch`. With `like`, it is a refill. */
   async prefetch(query: { readonly like?: { readonly type: string } } = {}): Promise<void> {
     const { around, env } = this.edge("IAD", "prefetch");
-    await fullScript(around).prefetchUrl(env, { url: `${SITE_URL}/tea`, region: "enam", ...query }, () => undefined);
+    const url = `${SITE_URL}${this.#options.visitor?.path ?? "/tea"}`;
+    await fullScript(around).prefetchUrl(env, { url, region: "enam", ...query }, () => undefined);
   }
 
   restart(): void {
