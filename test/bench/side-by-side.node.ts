@@ -27,7 +27,8 @@ async function block({ subject, pool }: Started, path: string, duration: number)
   let requests = 0;
   const sendRequests = async (): Promise<void> => {
     while (performance.now() - startedAt < duration) {
-      const { statusCode, body } = await pool.request({ path, method: "GET", headers: navigationHeaders(requests) });
+      const headers = { ...navigationHeaders(requests), "cf-connecting-ip": `198.51.100.${requests % 250}` };
+      const { statusCode, body } = await pool.request({ path, method: "GET", headers });
       await body.dump();
       if (statusCode !== 200) throw new Error(`${path}: the answer is a ${statusCode}`);
       requests += 1;
