@@ -198,6 +198,11 @@ it.each<[string, ApiReply[], string]>([
     "API rate limit exceeded. Its limit is reset in 25 min.",
   ],
   [
+    "the page needs an account",
+    [[401, { error: { type: "unauthorized", message: "Authentication is required." } }]],
+    "Authentication is required. Set GLOBALPING_TOKEN",
+  ],
+  [
     "no probe is there",
     [[422, { error: { type: "no_probes_found", message: "No suitable probes found." } }]],
     "No suitable",
