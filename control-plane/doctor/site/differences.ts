@@ -14,7 +14,7 @@ import { isThrottled, mediaTypeOf, pathAndQuery, redirectTarget, type SeenRespon
 import { departureFrom, patternOf, type TextPattern, wordsOf } from "../../site/stable-text.ts";
 import { type CheckResult, ok, problem, warning } from "../check-result.ts";
 import { headerAdvice, onRoute, privateHeaders, variantAdvice, variationsOf } from "./header-advice.ts";
-import { missCauseOf, withoutDoctor } from "./misses.ts";
+import { missCauseOf, OUTDATED_ADVICE, withoutDoctor } from "./misses.ts";
 import {
   type Aspect,
   hostsOfSite,
@@ -22,9 +22,8 @@ import {
   type SeenVisit,
   type SideVisits,
   stableValue,
+  VISITORS,
 } from "./observation.ts";
-
-const VISITORS = [0, 1] as const;
 
 /** Whether both the origin and Meridian have responded to all visits, without a rate limit or a waiting room. */
 export const isComparable = ({ direct, through, errors }: ObservedUrl): boolean =>
@@ -77,17 +76,15 @@ function changeOf(
 const wasCached = ({ through: [[first]] }: ObservedUrl): boolean =>
   first !== undefined && missCauseOf(first) === undefined;
 
-/**
- * Advises a purge if a response that was cached before the doctor ran matches nothing that the origin sends now.
- * Otherwise advises a setting.
- */
-function adviceFor(observed: ObservedUrl, aspect: Aspect): string {
+/** Whether a response that was cached before the doctor ran matches nothing that the origin sends now. */
+function isOutdated(observed: ObservedUrl, aspect: Aspect): boolean {
   const { direct, through, varied } = observed;
   const current = new Set([...direct.flat(), ...varied.map(({ response }) => response)].map(aspect));
-  if (wasCached(observed) && through.flat().some((response) => !current.has(aspect(response))))
-    return "The cached response is probably outdated. Remove it with npx meridian purge URL, then run this again";
-  return settingFor(observed, aspect);
+  return wasCached(observed) && through.flat().some((response) => !current.has(aspect(response)));
 }
+
+const adviceFor = (observed: ObservedUrl, aspect: Aspect): string =>
+  isOutdated(observed, aspect) ? OUTDATED_ADVICE : settingFor(observed, aspect);
 
 /**
  * Advises a setting for a difference that is due to a header, cookie or parameter which Meridian's fills do not send.
@@ -164,12 +161,11 @@ function languageDifference(observed: ObservedUrl): CheckResult | undefined {
 function corsDifference(observed: ObservedUrl): CheckResult | undefined {
   const header = "access-control-allow-origin";
   if (observed.plan.route.actions?.cors !== undefined || isSetByRoute(observed, header)) return undefined;
+  const aspect: Aspect = ({ headers }) => headers[header] ?? "none";
   // Only the second visitor's responses are compared, because only that visitor sends `Origin`.
-  const change = changeOf(
-    { ...observed, through: [[], observed.through[1]] },
-    ({ headers }) => headers[header] ?? "none",
-  );
-  const advice = `${variantAdvice(observed, "Origin")}; or set actions.cors`;
+  const change = changeOf({ ...observed, through: [[], observed.through[1]] }, aspect);
+  const setting = `${variantAdvice(observed, "Origin")}; or set actions.cors`;
+  const advice = isOutdated(observed, aspect) ? OUTDATED_ADVICE : setting;
   return change && problem("site CORS", `Access-Control-Allow-Origin ${change.text}`, advice);
 }
 

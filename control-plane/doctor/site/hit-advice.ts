@@ -7,8 +7,8 @@ import type { Route } from "../../../config/schema/schema.ts";
 import { adviseOnProbes, type Probe, type ProbedSite } from "../../../edge/advice/probes.ts";
 import { probeOf } from "../../site/probe.ts";
 import { neededHeaders } from "./header-advice.ts";
-import { changesByItself, isAboutChanges, missCauseOf, outlineOf } from "./misses.ts";
-import type { Aspect, ObservedUrl, SeenVisit } from "./observation.ts";
+import { changesByItself, isAboutChanges, isDueToStaleness, missCauseOf, outlineOf } from "./misses.ts";
+import { type Aspect, type ObservedUrl, type SeenVisit, VISITORS } from "./observation.ts";
 
 /** What the control API has said about the site. */
 export interface KnownSite extends Pick<ProbedSite, "traffic"> {
@@ -39,12 +39,12 @@ function probesOf(observed: ObservedUrl, { differingCookies = [] }: KnownSite): 
     isDelivered: direct.some((visits) => visits.length === 0),
     needs: needs.size === 0 ? undefined : [...needs],
   });
-  const ofGuests = ([0, 1] as const).flatMap((guest): Probe[] => {
+  const ofGuests = VISITORS.flatMap((guest): Probe[] => {
     const last = through[guest].at(-1);
     // Without `Cache-Status`, the edge made the response itself, so it is no miss.
     if (last?.headers["cache-status"] === undefined) return [];
     const cause = missCauseOf(last) ?? "hit";
-    if (isAboutChanges(cause, observed)) return [];
+    if (isAboutChanges(cause, observed) || isDueToStaleness(observed, guest)) return [];
     const [first = last, ...later] = direct[guest].length > 0 ? direct[guest] : through[guest];
     return [{ ...probe(first, "new"), isFirstVisit: true }, probe(later.at(-1) ?? first, cause)];
   });

@@ -9,7 +9,7 @@ import { wordsOf } from "../../site/stable-text.ts";
 import { type CheckResult, ok, problem, warning } from "../check-result.ts";
 import { isComparable } from "./differences.ts";
 import { onRoute, privateHeaders } from "./header-advice.ts";
-import { missCauseOf } from "./misses.ts";
+import { missCauseOf, OUTDATED_ADVICE } from "./misses.ts";
 import { hostsOfSite, type ObservedUrl } from "./observation.ts";
 
 export type LoginInfo =
@@ -83,9 +83,11 @@ function problemsOf(observed: ObservedUrl, names: readonly string[]): CheckResul
   if (wrong === undefined) return problems;
   const isGuests = isPersonal(observed) && hasStatus(1, wrong) && count(ofUser, wrong) === 0;
   const other = hasStatus(0, wrong) ? "other content than directly" : `status ${wrong.status}, unlike directly,`;
+  // The cookie cannot be the cause if the origin responds alike with and without it.
+  const forHit = isPersonal(observed) ? loginAdvice(observed, names) : OUTDATED_ADVICE;
   const advice =
     missCauseOf(wrong) === undefined
-      ? loginAdvice(observed, names)
+      ? forHit
       : `The origin itself sent it. Check whether it ties a login to the client's address or to X-Forwarded-Host, and the actions ${onRoute(observed)}`;
   const detail = `the logged-in user gets ${isGuests ? "the guests' response" : other} through Meridian`;
   return [...problems, problem(CHECK, detail, advice)];

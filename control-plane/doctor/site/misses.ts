@@ -1,15 +1,17 @@
 // Reports why returning visitors miss the cache, according to `Cache-Status`. The remedies come from the advisor
 // (hit-advice.ts), or else are the general ones (config/runtime/explain/causes.ts). A miss without a remedy is
-// intended. Meridian may blame a cookie for a body that really differs on every request, so the doctor repeats requests
-// to tell the two apart.
+// intended. Meridian blames a cookie or `Origin` whenever a visitor's own response differs from the cached one. The body
+// may really differ on every request, or the cached response may be outdated, so the doctor repeats requests to tell
+// these apart.
 
 import { adviceBody, adviceHeading } from "../../../config/runtime/explain/advice.ts";
 import type { Advice } from "../../../config/runtime/explain/advice-schema.ts";
 import { explainCause, generalRemedyOf, isAdvised } from "../../../config/runtime/explain/causes.ts";
+import { STRANGER_ADDRESS } from "../../../edge/request/forwarded.ts";
 import { isDisagreement } from "../../../edge/sharing/reasons.ts";
 import { mediaTypeOf, type SeenResponse, variesBy } from "../../site/response.ts";
 import { type CheckResult, ok, warning } from "../check-result.ts";
-import { type Aspect, type ObservedUrl, type SeenVisit, stableValue } from "./observation.ts";
+import { type Aspect, type ObservedUrl, type SeenVisit, stableValue, VISITORS } from "./observation.ts";
 
 /** Meridian's members of `Cache-Status`, the one nearest to the origin first. */
 export function cacheStatusOf({ headers }: SeenResponse): string[] {
@@ -31,8 +33,8 @@ export function missCauseOf(response: SeenResponse): string | undefined {
   return reason === "uri-miss" ? "new" : reason;
 }
 
-/** The causes for which the visitors' last requests for a URL missed. */
-function lastCauses({ through }: ObservedUrl): string[] {
+/** The causes for which these visitors' last requests for a URL missed. */
+function lastCauses({ through }: { readonly through: readonly (readonly SeenVisit[])[] }): string[] {
   const causes = through.flatMap((visits) => {
     const last = visits.at(-1);
     // Neither errors nor the edge's own responses count as misses.
@@ -79,16 +81,54 @@ function isDueToChanges(cause: string, observed: ObservedUrl): boolean {
     case "compared":
     case "cross-origin":
       return isAlike(outlineOf) && isAlike(({ headers }) => headers["access-control-allow-origin"] ?? "");
-    case "cookie": {
-      const variesByCookie = direct.some((visit) => variesBy(visit).includes("cookie"));
-      return isAlike(outlineOf) && !variesByCookie && observed.plan.route.unknownCookies !== "origin";
-    }
+    case "cookie":
+      return isAlike(outlineOf) && comparesCookies(observed);
     case "fill-differs":
       return observed.varied.every(({ response }) => direct.some((one) => outlineOf(one) === outlineOf(response)));
     default:
       return false;
   }
 }
+
+/** Whether comparisons decide if a visitor with unknown cookies gets hits, and not `Vary` or the route. */
+const comparesCookies = ({ direct, plan }: ObservedUrl): boolean =>
+  !direct.flat().some((visit) => variesBy(visit).includes("cookie")) && plan.route.unknownCookies !== "origin";
+
+/** Whether a guest's last request missed because a comparison has blamed its cookies or its `Origin`. */
+export function isBlamed(observed: ObservedUrl, visitor: 0 | 1): boolean {
+  const last = observed.through[visitor].at(-1);
+  const cause = last && missCauseOf(last);
+  return cause === "cross-origin" || (cause === "cookie" && comparesCookies(observed));
+}
+
+const contentOf: Aspect = (response) =>
+  `${outlineOf(response)} ${response.headers["access-control-allow-origin"]} ${response.body}`;
+
+/**
+ * Whether a guest's miss is due to an outdated cached response. The origin then responds alike with and without the
+ * guest's cookies and `Origin`, and the cached response is none that the origin still sends.
+ */
+export function isDueToStaleness({ direct, through, varied, bare = [] }: ObservedUrl, visitor: 0 | 1): boolean {
+  const without = bare.find((one) => one.visitor === visitor);
+  if (without === undefined) return false;
+  const cached = without.through;
+  // A page that prints the address of fills differs from every visitor's, however new it is.
+  if (missCauseOf(cached) !== undefined || cached.body.includes(STRANGER_ADDRESS)) return false;
+  const isInnocent = stableValue(direct[visitor], contentOf) === contentOf(without.direct);
+  // The guest's own miss counts too, because a route or a hook may change what the origin sends.
+  const current = [...direct.flat(), ...varied.map(({ response }) => response), ...through[visitor].slice(-1)];
+  return isInnocent && !current.map(contentOf).includes(contentOf(cached));
+}
+
+/** The advice for a cached response that the origin no longer sends. */
+export const OUTDATED_ADVICE =
+  "The cached response is probably outdated. Remove it with npx meridian purge URL, then run this again";
+
+const OUTDATED = warning(
+  "site cache",
+  "the origin's response differs from the cached one, so visitors with a new cookie or from another site get no hits",
+  OUTDATED_ADVICE,
+);
 
 /**
  * Whether the doctor's two test visitors both got a hit on their last request. The second visitor may miss if the body
@@ -123,7 +163,9 @@ export function missesOf(observed: ObservedUrl, advice: readonly Advice[]): Chec
   const { route } = observed.plan;
   const hasAdvice = (cause: string): boolean =>
     advice.some((one) => one.route === route.name && one.causes.includes(cause));
-  const causes = lastCauses(observed);
+  const outdated = VISITORS.filter((visitor) => isDueToStaleness(observed, visitor));
+  const others = VISITORS.filter((visitor) => !outdated.includes(visitor));
+  const causes = lastCauses({ through: others.map((visitor) => observed.through[visitor]) });
   const results = causes.flatMap((cause) => {
     if (cause === "fill-differs" && isAboutChanges(cause, observed))
       return warning("site cache", `${CHANGES}, so it is not shared`, STEADY);
@@ -138,6 +180,7 @@ export function missesOf(observed: ObservedUrl, advice: readonly Advice[]): Chec
     const remedy = generalRemedyOf(cause);
     return remedy === undefined ? ok("site cache", detail) : warning("site cache", detail, withoutDoctor(remedy));
   });
+  if (outdated.length > 0) return [OUTDATED, ...results];
   const isUnnoticed =
     causes.length === 0 &&
     !route.sameForAll &&

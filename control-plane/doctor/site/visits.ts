@@ -1,5 +1,5 @@
 // Requests one URL as two visitors, at the origin and through Meridian. Requests are GETs, one at a time, and go only to
-// the CDN and to the URL's configured origin. A URL usually costs 12 requests, and at most 37, plus one for each
+// the CDN and to the URL's configured origin. A URL usually costs 12 requests, and at most 41, plus one for each
 // header of `--header`.
 
 import { BROWSER_ACCEPT, BROWSER_LANGUAGE, FILL_AGENT } from "../../../config/runtime/http/browser-headers.ts";
@@ -16,9 +16,16 @@ import {
   type SeenResponse,
   type SiteRequest,
 } from "../../site/response.ts";
-import { differencesOf } from "./differences.ts";
-import { isBeingCompared, isMissingHeader, outlineOf } from "./misses.ts";
-import { hostAtOrigin, type ObservedUrl, type SeenVisit, stableValue, type VariedResponse } from "./observation.ts";
+import { differencesOf, isComparable } from "./differences.ts";
+import { isBeingCompared, isBlamed, isMissingHeader, outlineOf } from "./misses.ts";
+import {
+  type BareResponses,
+  hostAtOrigin,
+  type ObservedUrl,
+  type SeenVisit,
+  stableValue,
+  type VariedResponse,
+} from "./observation.ts";
 import { inOrderOfRemoval } from "./visitor-headers.ts";
 
 export interface VisitPorts {
@@ -94,9 +101,14 @@ const VARIATIONS: readonly (readonly [header: string, value?: string])[] = [
 
 /**
  * Requests a URL as two guests, directly and through Meridian. If the results suggest that the origin reads a request
- * header, further requests vary one header at a time.
+ * header, further requests vary one header at a time. If Meridian blames a cookie or `Origin`, they test that too.
  */
 export async function observeAsGuests(step: PlannedUrl, guests: VisitorPair, ports: VisitPorts): Promise<ObservedUrl> {
+  const observed = await withVariations(step, guests, ports);
+  return { ...observed, bare: await bareResponses(observed, guests, ports) };
+}
+
+async function withVariations(step: PlannedUrl, guests: VisitorPair, ports: VisitPorts): Promise<ObservedUrl> {
   const { observed, play } = visitsTo(step, guests, ports);
   await play(ROUNDS);
   for (let round = 0; round < LEARNING_ROUNDS && isBeingCompared(observed); round++) await play(["through"]);
@@ -147,6 +159,28 @@ async function withoutExtraHeaders(
   return varied;
 }
 
+/**
+ * Repeats each blamed guest's request without `Cookie` and `Origin`. The origin's response shows whether they matter,
+ * and Meridian's shows what is cached, which such a guest may never get.
+ */
+async function bareResponses(observed: ObservedUrl, guests: VisitorPair, ports: VisitPorts): Promise<BareResponses[]> {
+  const bare: BareResponses[] = [];
+  for (const guest of guests.filter(({ index }) => isComparable(observed) && isBlamed(observed, index))) {
+    const get = (side: VisitSide) => {
+      const request = requestOf(observed, guest, side, ports);
+      const { cookie: _, origin: __, ...headers } = request.headers;
+      return ports.get({ ...request, headers: { ...headers, ...passwordFor(observed.plan, side) } });
+    };
+    const [direct, through] = [await get("direct"), await get("through")];
+    if ("status" in direct && "status" in through) bare.push({ visitor: guest.index, direct, through });
+  }
+  return bare;
+}
+
+/** The header with the password of a protected URL. Only Meridian gets it. */
+const passwordFor = ({ password }: ObservedUrl["plan"], side: VisitSide): SiteRequest["headers"] =>
+  side === "through" && password !== undefined ? { authorization: password } : {};
+
 /** Requests a URL as a logged-in user and as a guest. */
 export async function observeAsUser(step: PlannedUrl, visitors: VisitorPair, ports: VisitPorts): Promise<ObservedUrl> {
   const { observed, play } = visitsTo(step, visitors, ports);
@@ -168,8 +202,7 @@ function visitsTo(
       for (const visitor of visitors) {
         if (errors[side] !== undefined || visits[side].flat().some(isThrottled)) break;
         const request = requestOf(observed, visitor, side, ports);
-        const password = side === "through" && plan.password !== undefined && { authorization: plan.password };
-        const response = await ports.get({ ...request, headers: { ...request.headers, ...password } });
+        const response = await ports.get({ ...request, headers: { ...request.headers, ...passwordFor(plan, side) } });
         if ("status" in response) {
           visitor.jars[side].receive(response.setCookies, pathOnly(request.path), ports.now());
           visits[side][visitor.index].push({

@@ -23,6 +23,7 @@ interface Page {
 let cdn: Running;
 let price = 10;
 let served = 0;
+let release = 1;
 const requests: string[] = [];
 const requestedAsUser = new Set<string>();
 const languageOf = (headers: IncomingHttpHeaders): string => headers["accept-language"]?.slice(0, 2) ?? "en";
@@ -81,6 +82,19 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
     body: `${languageOf(headers) === "de" ? "Preis" : "Price"} ${price}`,
   }),
   withdrawn: () => ({ status: price === 10 ? 200 : 410 }),
+  script: () => ({ headers: { "content-type": "text/javascript" }, body: `release(${release})` }),
+  news: () => ({ body: `Release ${release}` }),
+  shelf: (headers) => ({ headers: guestCookie(headers), body: '<a href="news">News</a>' }),
+  shop: (headers) => ({ headers: guestCookie(headers), body: '<a href="basket">Basket</a>' }),
+  opened: () => ({
+    headers: { "content-type": "application/json", ...(release > 1 && { "access-control-allow-origin": "*" }) },
+  }),
+  closed: () => ({
+    headers: { "content-type": "application/json", ...(release === 1 && { "access-control-allow-origin": "*" }) },
+  }),
+  retired: () => ({ status: release === 1 ? 200 : 410 }),
+  partners: ({ origin }) => ({ headers: { "content-type": "text/javascript" }, body: `${origin} ${release}` }),
+  basket: (headers) => ({ body: `${guestOf(headers) ? "Back" : "New"} ${release}` }),
   canonical: ({ host }) => ({ body: `<link rel="canonical" href="http://${host}/canonical">` }),
   blog: () => ({ body: '<link rel="alternate" type="application/atom+xml" href="feed">' }),
   feed: ({ host }) => ({ headers: { "content-type": "application/atom+xml" }, body: `<id>http://${host}/1</id>` }),
@@ -334,6 +348,42 @@ test("a long lifetime on a URL without a version is a warning until something pu
   expect(await findings("/lasting")).toMatch(/^warning site lifetimes: \/lasting, \/logo: .*6 hours.*ttl\.maxSeconds/);
   await cdn.api("/v1/purges", { tags: ["any"] });
   expect((await report("/lasting")).at(-1)).toMatch(/^ok site lifetimes: .*the last purge was at/);
+});
+
+/** The findings for `start`, after a guest has left `page` in the cache and the origin has had a release. */
+async function afterRelease(page: string, start = page, cookies?: readonly string[]): Promise<string> {
+  release = 1;
+  await cdn.prime(page);
+  await cdn.prime(page);
+  release = 2;
+  return findings(start, cookies);
+}
+
+test.each([
+  ["/script", "/script"],
+  ["/news", "/news"],
+  ["/linked/news", "/linked/shelf"],
+  ["/opened", "/opened"],
+  ["/closed", "/closed"],
+])("for the outdated %s, no header or cookie is blamed, and the advised purge mends it", async (page, start) => {
+  const found = await afterRelease(page, start);
+  expect(found).toMatch(/outdated.*meridian purge/);
+  expect(found).not.toMatch(/depends on|variantHeaders|bypassCookies|Vary|actions\.cors/);
+  await cdn.api("/v1/purges", { urls: [cdn.cluster.frontDoor + page], wait: "complete" });
+  expect(await findings(start)).toBe("");
+});
+
+test("a login is not blamed for an outdated page that the origin sends to everybody alike", async () => {
+  const found = await afterRelease("/ignoring/retired", "/ignoring/retired", [LOGIN]);
+  expect(found).toMatch(/^problem site login: .*-> The cached response is probably outdated/m);
+  expect(found).not.toContain("ignoreCookies");
+});
+
+test.each([
+  ["/partners", "/partners", /depends on Origin/],
+  ["/basket", "/shop", /cookie guest/],
+])("the outdated %s also depends on a header or cookie, which is still named", async (page, start, finding) => {
+  expect(await afterRelease(page, start)).toMatch(finding);
 });
 
 test("a logged-in user gets their own page, and follows only links that gave guests a page", async () => {
