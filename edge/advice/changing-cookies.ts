@@ -17,10 +17,10 @@ const PRICE =
   "Such visitors get no hits. A currency belongs in key.cookies instead, and a cookie that the origin never reads in ignoreCookies.";
 /**
  * A caveat for advice from real traffic, which reveals a nonce only if it is in a header. `doctor` fetches a page
- * twice, so it also finds one in the body.
+ * twice, so it also finds one in the body, and it sees whether the cached page is outdated.
  */
 const RUN_THE_DOCTOR =
-  "A page with a nonce or a timestamp differs for every cookie: `npx meridian doctor --url PATH` can tell more.";
+  "A page that is outdated, or has a nonce or a timestamp, differs for every cookie: `npx meridian doctor --url PATH` can tell more.";
 
 const having = (misses: readonly RoutedMiss[], names: readonly string[]): RoutedMiss[] =>
   misses.filter(({ miss }) => DIFFERENCES.includes(miss.cause) && miss.cookies.some(anyOf(names)));

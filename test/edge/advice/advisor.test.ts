@@ -49,7 +49,7 @@ describe("a lifetime", () => {
         "  Set on the route all:",
         "    ttl: { pageSeconds: 300, pageStaleSeconds: 3600 },",
         "  Gain: about 75 % of the observed requests become hits.",
-        "  Risk: Pages can be five minutes old, or an hour more if rarely visited. All countries and devices get the same page. Buyers can get an empty cart, unless its cookie is in bypassCookies. After a deploy, run `npx meridian purge --host site.test`. A CMS can call a webhook: `npx meridian token create --name cms --scopes webhook --tags meridian-pages:site.test`.",
+        "  Risk: Pages can be five minutes old, or an hour more if rarely visited. All countries and devices get the same page. A page that prints the visitor's address shows 192.88.99.1 to all. Buyers can get an empty cart, unless its cookie is in bypassCookies. After a deploy, run `npx meridian purge --host site.test`. A CMS can call a webhook: `npx meridian token create --name cms --scopes webhook --tags meridian-pages:site.test`.",
       ].join("\n"),
     );
     expect(printed(probed({ "/": {} }, { isPurged: true }))).toContain("The site's purges renew them");
