@@ -1,7 +1,8 @@
 // The responses that `init` saw when it inspected a site, each with its request's path.
 
 import { someOf } from "../../config/runtime/text/wording.ts";
-import { hostsIn, mediaTypeOf, redirectTarget, type SeenResponse } from "../site/response.ts";
+import { STRANGER_ADDRESS } from "../../edge/request/forwarded.ts";
+import { hostsIn, htmlOf, mediaTypeOf, redirectTarget, type SeenResponse } from "../site/response.ts";
 import type { ZoneSign } from "../site/zone-signs.ts";
 
 /** One response of the site, to a guest without cookies. */
@@ -27,6 +28,11 @@ export const redirectOf = (one: Seen, site: string): URL | undefined => redirect
 /** Whether a page or feed has a URL with this host anywhere. */
 export const mentions = (one: Seen, host: string): boolean =>
   /html|xml/.test(mediaTypeOf(one)) && hostsIn(one.body).includes(host);
+
+const FILLS_ADDRESS = new RegExp(`(?<!\\d)${RegExp.escape(STRANGER_ADDRESS)}(?!\\d)`);
+
+/** Whether a page prints the address of fills, which `init`'s requests carry too. */
+export const showsFillsAddress = (one: Seen): boolean => FILLS_ADDRESS.test(htmlOf(one));
 
 /** Lists the first three responses' paths for a message. */
 export function listed(seen: readonly Seen[]): string {
