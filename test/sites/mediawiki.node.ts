@@ -1,10 +1,12 @@
 // A new installation of Debian's MediaWiki with the manual's settings, on nginx, PHP and SQLite in temporary folders.
-// It sends no mail, and requests nothing but the relay.
+// It sends no mail, and requests nothing but the relay. Editors reach it through a CDN.
 
 import { existsSync } from "node:fs";
 import { appendFile, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Running } from "../fixtures/cluster.node.ts";
+import { readPage } from "../manual/whole-configurations.ts";
 import { NGINX_PACKAGES, startNginx } from "./nginx.node.ts";
 import { run, start } from "./program.node.ts";
 
@@ -54,4 +56,58 @@ export async function startMediawiki(port: number, server: string, settings: str
     throw error;
   }
   return { url: nginx.url, runJobs: () => run("php", [`${CODE}/maintenance/runJobs.php`], { env }), stop };
+}
+
+/** The manual's lines for `LocalSettings.php`, with the relay at this host and port. */
+export function recipeFor(relay: string): string {
+  const [, lines] = /### MediaWiki\n.*?```php\n([^`]*)```/s.exec(readPage("docs/reference/migration.md")) ?? [];
+  if (lines === undefined) throw new Error("the manual has no recipe for MediaWiki");
+  return lines.replace("127.0.0.1:6081", relay);
+}
+
+type ApiParameters = Readonly<Record<string, string>>;
+
+/** A person at one address who uses the wiki's API through a CDN, and keeps its cookies. */
+export class Editor {
+  readonly #cdn: Running;
+  readonly #host: string;
+  readonly #address: string;
+  readonly #cookies = new Map<string, string>();
+
+  constructor(cdn: Running, host: string, address: string) {
+    [this.#cdn, this.#host, this.#address] = [cdn, host, address];
+  }
+
+  /** Returns the API's result. Throws with the code of its error, such as `blocked`. */
+  async call(parameters: ApiParameters) {
+    const cookie = [...this.#cookies.values()].join("; ");
+    const { headers, text } = await this.#cdn.visit("/api.php", this.#address, {
+      method: "POST",
+      headers: { host: this.#host, "content-type": "application/x-www-form-urlencoded", ...(cookie && { cookie }) },
+      body: new URLSearchParams({ format: "json", formatversion: "2", ...parameters }).toString(),
+    });
+    for (const line of [headers["set-cookie"] ?? []].flat())
+      this.#cookies.set(line.split("=")[0] ?? "", line.split(";")[0] ?? "");
+    const result = JSON.parse(text);
+    if (result.error !== undefined) throw new Error(result.error.code);
+    return result;
+  }
+
+  async logIn(lgname: string, lgpassword: string): Promise<void> {
+    const { login } = await this.call({ action: "login", lgname, lgpassword, lgtoken: await this.#token("login") });
+    if (login.result !== "Success") throw new Error(login.reason);
+  }
+
+  /** Calls an action that needs a CSRF token. */
+  async write(parameters: ApiParameters): Promise<void> {
+    await this.call({ ...parameters, token: await this.#token("csrf") });
+  }
+
+  edit(title: string, text: string): Promise<void> {
+    return this.write({ action: "edit", title, text });
+  }
+
+  async #token(type: string): Promise<string> {
+    return (await this.call({ action: "query", meta: "tokens", type })).query.tokens[`${type}token`];
+  }
 }
