@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { appendFile, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Running } from "../fixtures/cluster.node.ts";
+import type { ReceivedResponse, Running } from "../fixtures/cluster.node.ts";
 import { readPage } from "../manual/whole-configurations.ts";
 import { NGINX_PACKAGES, startNginx } from "./nginx.node.ts";
 import { run, start } from "./program.node.ts";
@@ -65,9 +65,9 @@ export function recipeFor(relay: string): string {
   return lines.replace("127.0.0.1:6081", relay);
 }
 
-type ApiParameters = Readonly<Record<string, string>>;
+type Form = Readonly<Record<string, string>>;
 
-/** A person at one address who uses the wiki's API through a CDN, and keeps its cookies. */
+/** A person at one address who uses the wiki through a CDN, and keeps its cookies. */
 export class Editor {
   readonly #cdn: Running;
   readonly #host: string;
@@ -79,15 +79,8 @@ export class Editor {
   }
 
   /** Returns the API's result. Throws with the code of its error, such as `blocked`. */
-  async call(parameters: ApiParameters) {
-    const cookie = [...this.#cookies.values()].join("; ");
-    const { headers, text } = await this.#cdn.visit("/api.php", this.#address, {
-      method: "POST",
-      headers: { host: this.#host, "content-type": "application/x-www-form-urlencoded", ...(cookie && { cookie }) },
-      body: new URLSearchParams({ format: "json", formatversion: "2", ...parameters }).toString(),
-    });
-    for (const line of [headers["set-cookie"] ?? []].flat())
-      this.#cookies.set(line.split("=")[0] ?? "", line.split(";")[0] ?? "");
+  async call(parameters: Form) {
+    const { text } = await this.#send("/api.php", { format: "json", formatversion: "2", ...parameters });
     const result = JSON.parse(text);
     if (result.error !== undefined) throw new Error(result.error.code);
     return result;
@@ -99,12 +92,36 @@ export class Editor {
   }
 
   /** Calls an action that needs a CSRF token. */
-  async write(parameters: ApiParameters): Promise<void> {
+  async write(parameters: Form): Promise<void> {
     await this.call({ ...parameters, token: await this.#token("csrf") });
   }
 
   edit(title: string, text: string): Promise<void> {
     return this.write({ action: "edit", title, text });
+  }
+
+  /** Opens a page's edit form, and saves it with this text, as a browser does. */
+  async saveForm(title: string, wpTextbox1: string): Promise<void> {
+    const page = `/index.php?title=${encodeURIComponent(title)}`;
+    const inputs = (await this.#send(`${page}&action=edit`)).text.match(/<input [^>]*type=["']hidden[^>]*>/g) ?? [];
+    const attributeOf = (tag: string, name: string): string =>
+      new RegExp(` ${name}=(["'])(.*?)\\1`).exec(tag)?.[2] ?? "";
+    const hidden = Object.fromEntries(inputs.map((tag) => [attributeOf(tag, "name"), attributeOf(tag, "value")]));
+    const { status } = await this.#send(`${page}&action=submit`, { ...hidden, title, wpTextbox1, wpSave: "1" });
+    if (status !== 302) throw new Error(`the form was not saved: status ${status}`);
+  }
+
+  /** Sends a GET, or a POST if there is a `form`. */
+  async #send(path: string, form?: Form): Promise<ReceivedResponse> {
+    const cookie = [...this.#cookies.values()].join("; ");
+    const type = form && { "content-type": "application/x-www-form-urlencoded" };
+    const response = await this.#cdn.visit(path, this.#address, {
+      headers: { host: this.#host, ...type, ...(cookie && { cookie }) },
+      ...(form && { method: "POST", body: new URLSearchParams(form).toString() }),
+    });
+    for (const line of [response.headers["set-cookie"] ?? []].flat())
+      this.#cookies.set(line.split("=")[0] ?? "", line.split(";")[0] ?? "");
+    return response;
   }
 
   async #token(type: string): Promise<string> {
