@@ -149,3 +149,16 @@ test.each([
   expect(printed(adviceOn(cdn))).not.toMatch(/Seconds|max-age/);
   expect(withheldOn(cdn)).toMatchObject([{ reason: "own-file", paths: [path] }]);
 });
+
+test.each([
+  ["Origin", () => ({ origin: "https://app.example" }), /depends on Origin.*Risk: An outdated response.*doctor/s],
+  ["a cookie", (n) => ({ cookie: `banner=${n}` }), /the cookie banner.*Risk: .*A page that is outdated.*doctor/s],
+])("advice that blames %s after an edit without a purge says that the page may be outdated", async (_, sent, risk) => {
+  let isEdited = false;
+  const origin = () => ({ headers: CACHED, body: isEdited ? "<html>mate</html>" : "<html>tea</html>" });
+  const { cdn } = await visited([ALL], origin, (n) => {
+    isEdited = n >= 3;
+    return page(isEdited ? sent(n) : {});
+  });
+  expect(printed(adviceOn(cdn))).toMatch(risk);
+});
