@@ -1,10 +1,12 @@
 // A new installation of Debian's MediaWiki with the manual's settings, on nginx, PHP and SQLite in temporary folders.
-// It sends no mail, and requests nothing but the relay.
+// It sends no mail, and requests nothing but the relay. Editors reach it through a CDN.
 
 import { existsSync } from "node:fs";
 import { appendFile, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { ReceivedResponse, Running } from "../fixtures/cluster.node.ts";
+import { readPage } from "../manual/whole-configurations.ts";
 import { NGINX_PACKAGES, startNginx } from "./nginx.node.ts";
 import { run, start } from "./program.node.ts";
 
@@ -54,4 +56,75 @@ export async function startMediawiki(port: number, server: string, settings: str
     throw error;
   }
   return { url: nginx.url, runJobs: () => run("php", [`${CODE}/maintenance/runJobs.php`], { env }), stop };
+}
+
+/** The manual's lines for `LocalSettings.php`, with the relay at this host and port. */
+export function recipeFor(relay: string): string {
+  const [, lines] = /### MediaWiki\n.*?```php\n([^`]*)```/s.exec(readPage("docs/reference/migration.md")) ?? [];
+  if (lines === undefined) throw new Error("the manual has no recipe for MediaWiki");
+  return lines.replace("127.0.0.1:6081", relay);
+}
+
+type Form = Readonly<Record<string, string>>;
+
+/** A person at one address who uses the wiki through a CDN, and keeps its cookies. */
+export class Editor {
+  readonly #cdn: Running;
+  readonly #host: string;
+  readonly #address: string;
+  readonly #cookies = new Map<string, string>();
+
+  constructor(cdn: Running, host: string, address: string) {
+    [this.#cdn, this.#host, this.#address] = [cdn, host, address];
+  }
+
+  /** Returns the API's result. Throws with the code of its error, such as `blocked`. */
+  async call(parameters: Form) {
+    const { text } = await this.#send("/api.php", { format: "json", formatversion: "2", ...parameters });
+    const result = JSON.parse(text);
+    if (result.error !== undefined) throw new Error(result.error.code);
+    return result;
+  }
+
+  async logIn(lgname: string, lgpassword: string): Promise<void> {
+    const { login } = await this.call({ action: "login", lgname, lgpassword, lgtoken: await this.#token("login") });
+    if (login.result !== "Success") throw new Error(login.reason);
+  }
+
+  /** Calls an action that needs a CSRF token. */
+  async write(parameters: Form): Promise<void> {
+    await this.call({ ...parameters, token: await this.#token("csrf") });
+  }
+
+  edit(title: string, text: string): Promise<void> {
+    return this.write({ action: "edit", title, text });
+  }
+
+  /** Opens a page's edit form, and saves it with this text, as a browser does. */
+  async saveForm(title: string, wpTextbox1: string): Promise<void> {
+    const page = `/index.php?title=${encodeURIComponent(title)}`;
+    const inputs = (await this.#send(`${page}&action=edit`)).text.match(/<input [^>]*type=["']hidden[^>]*>/g) ?? [];
+    const attributeOf = (tag: string, name: string): string =>
+      new RegExp(` ${name}=(["'])(.*?)\\1`).exec(tag)?.[2] ?? "";
+    const hidden = Object.fromEntries(inputs.map((tag) => [attributeOf(tag, "name"), attributeOf(tag, "value")]));
+    const { status } = await this.#send(`${page}&action=submit`, { ...hidden, title, wpTextbox1, wpSave: "1" });
+    if (status !== 302) throw new Error(`the form was not saved: status ${status}`);
+  }
+
+  /** Sends a GET, or a POST if there is a `form`. */
+  async #send(path: string, form?: Form): Promise<ReceivedResponse> {
+    const cookie = [...this.#cookies.values()].join("; ");
+    const type = form && { "content-type": "application/x-www-form-urlencoded" };
+    const response = await this.#cdn.visit(path, this.#address, {
+      headers: { host: this.#host, ...type, ...(cookie && { cookie }) },
+      ...(form && { method: "POST", body: new URLSearchParams(form).toString() }),
+    });
+    for (const line of [response.headers["set-cookie"] ?? []].flat())
+      this.#cookies.set(line.split("=")[0] ?? "", line.split(";")[0] ?? "");
+    return response;
+  }
+
+  async #token(type: string): Promise<string> {
+    return (await this.call({ action: "query", meta: "tokens", type })).query.tokens[`${type}token`];
+  }
 }
