@@ -146,7 +146,7 @@ export async function withDoubt(
   return { ...inspection, doubt: await lag.readerFor(fetch, route, regionPlace(config, region)).doubt() };
 }
 
-/** Why a request would be sent whole, if so. Makes the same decisions as cached-request.ts, in the same order. */
+/** Why a request would be sent whole, if so. Makes the same decisions as phases/miss.ts, in the same order. */
 function whyWhole(
   ports: ReusePorts,
   reuseCheck: ReuseCheck,

@@ -21,7 +21,7 @@ import {
   SEGMENT_ERRORS,
 } from "../../config/runtime/explain/errors.ts";
 import { IMAGE_REASONS } from "../../config/runtime/explain/image-reasons.ts";
-import { STALE_AFTER_MILLIS } from "../../edge/shard/cached-request.ts";
+import { STALE_AFTER_MILLIS } from "../../edge/shard/phases/stale.ts";
 import { code, linked, sentence, table } from "./markdown.ts";
 
 /** The page that lists errors and causes. */

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { HeadersList } from "../../../edge/http/headers-list.ts";
 import { GUESTS } from "../../../edge/sharing/hit-for-pass.ts";
-import { limitingOf } from "../../../edge/sharing/limited.ts";
+import { whenQueued } from "../../../edge/sharing/limited.ts";
 import { navigationHeaders } from "../../fixtures/browser-headers.ts";
 import { UNMARKED_CRAWLERS } from "../../fixtures/user-agents.ts";
 
@@ -14,6 +14,6 @@ test.each([
   ["an app's call does not wait", { "user-agent": "okhttp/4.12.0", accept: "*/*" }, false],
 ])("after a slow private response, %s at the limiter", (_, headers, waits) => {
   const known = { markers: [{ group: GUESTS, weight: "held", isHtml: true, isConfirmed: true }] };
-  const limiting = limitingOf(known, { wants: "page", traits: [] }, HeadersList.from(Object.entries(headers)), 0);
-  expect(limiting.kind).toBe(waits ? "always" : "never");
+  const queued = whenQueued(known, { wants: "page", traits: [] }, HeadersList.from(Object.entries(headers)), 0);
+  expect(queued.kind).toBe(waits ? "always" : "never");
 });

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { LIMITS } from "../../../../config/limits.ts";
 import { millis } from "../../../../config/runtime/units.ts";
-import { STALE_AFTER_MILLIS } from "../../../../edge/shard/cached-request.ts";
+import { STALE_AFTER_MILLIS } from "../../../../edge/shard/phases/stale.ts";
 import { ShardWorld, textOf } from "../../../fixtures/shard-world.ts";
 
 async function revalidating(directive: string) {
