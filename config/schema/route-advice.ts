@@ -4,18 +4,10 @@
 
 import { memoizedFor } from "../runtime/memoized.ts";
 import type { Actions } from "./action-schema.ts";
+import { CLOSING, type ClosingAction, isSameRule } from "./closing-actions.ts";
 import { allCovered } from "./covering.ts";
-import {
-  CLOSING,
-  type Guard,
-  hiddenByMove,
-  isSameRule,
-  isWithin,
-  lostByMove,
-  named,
-  pathsOf,
-  sharesRequests,
-} from "./route-order.ts";
+import { hiddenByMove, lostByMove, named } from "./route-order.ts";
+import { isWithin, pathsOf, sharesRequests } from "./route-overlap.ts";
 import type { Route } from "./schema.ts";
 import { layersOf } from "./site-actions.ts";
 import { inline } from "./written-route.ts";
@@ -37,7 +29,7 @@ export const lacksGuard = (route: Route, later: Route, name: keyof Actions): boo
   ownActionsOf(later)[name] !== undefined && !isSameRule(route.actions?.[name], later.actions?.[name]);
 
 /** The guards that a route adds to the site's. */
-export const ownGuardsOf = memoizedFor((route: Route): readonly Guard[] => {
+export const ownGuardsOf = memoizedFor((route: Route): readonly ClosingAction[] => {
   const { site, route: own } = layersOf(route);
   return CLOSING.filter((name) => own[name] && !isSameRule(own[name], site[name]));
 });
@@ -46,7 +38,7 @@ export const ownGuardsOf = memoizedFor((route: Route): readonly Guard[] => {
  * Whether the route's author has decided about this guard, with a rule or with `false`. One kind of credentials may
  * replace another. A password for only some hosts replaces no other kind, because the other hosts stay open.
  */
-export function decides({ actions, actionsFrom }: Route, name: Guard): boolean {
+export function decides({ actions, actionsFrom }: Route, name: ClosingAction): boolean {
   const own = actionsFrom?.route ?? actions ?? {};
   if (own[name] !== undefined) return true;
   const demandsCredentials = own.signed || own.jwt || (own.password && !own.password.hosts);

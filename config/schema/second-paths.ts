@@ -5,7 +5,7 @@
 import { memoizedFor } from "../runtime/memoized.ts";
 import { normalizePart } from "../runtime/url/normal-url.ts";
 import { allCovered, patternCovers } from "./covering.ts";
-import { pathsOf } from "./route-order.ts";
+import { pathsOf } from "./route-overlap.ts";
 import type { Route } from "./schema.ts";
 
 type Rewrites = readonly Readonly<Record<"from" | "to", string>>[];

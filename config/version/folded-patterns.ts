@@ -4,7 +4,7 @@
 import { memoizedFor } from "../runtime/memoized.ts";
 import { unescapedOnce } from "../runtime/url/unescaping.ts";
 import { patternCovers } from "../schema/covering.ts";
-import { pathsOf } from "../schema/route-order.ts";
+import { pathsOf } from "../schema/route-overlap.ts";
 import type { Route } from "../schema/schema.ts";
 
 /** What origins read in several ways: escapes, parameters, double slashes, and dots or spaces that end a segment. */

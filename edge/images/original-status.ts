@@ -1,5 +1,11 @@
-// Decides at the shield whether the original of a rendition may be fetched by a fill. Invariant: it may only where the
-// ordinary rules of sharing would send that fill (sharing/decide.ts), so `images` changes nobody's picture.
+// Decides at the shield whether it may fetch an image's original without a visitor's headers, in order to resize it.
+// It may only where the ordinary rules of sharing would send such a fill (sharing/decide.ts). Otherwise:
+//
+// 1. Ann requests `/captcha.png?w=200`. The origin draws that picture for her session's cookie.
+// 2. The shield fetches the original without the cookie, and gets a picture for nobody's session.
+// 3. It resizes and stores that one. Ann and all later visitors get a captcha that they cannot solve.
+//
+// So a visitor's own request, the scout, goes first (scout.ts), and the fill's response is compared with its response.
 
 import type { Route } from "../../config/schema/schema.ts";
 import type { Known } from "../sharing/known.ts";
@@ -11,41 +17,53 @@ import type { RequestContext } from "../tier/wire.ts";
  */
 export const NEEDS_SCOUT = "needs-scout";
 
-/**
- * Whether a shield may share an original image. `shared`: stored, now or earlier. `scouted`: a visitor's response
- * looked cacheable. `doubted`: a fill's response differed from a visitor's.
- */
-export type OriginalStatus = "shared" | "scouted" | "private" | "doubted" | "unknown";
+/** What the shield knows about an original. The words are those of the diagram in sharing/known.ts. */
+export type OriginalStatus =
+  /** Nobody has requested it. */
+  | "unknown"
+  /** A visitor's own response looked cacheable, and no fill has followed yet. */
+  | "scouted"
+  /** It is stored, or has been. */
+  | "shared"
+  /** A fill got another response than the visitor, and a second scout must show why. */
+  | "doubted"
+  /** Visitors get their own responses. */
+  | "private";
 
 /** Derives an original image's status from its cache entry, and from what the shard has learnt about its URL. */
-export function statusOf(entry: "fresh" | "stale" | "none", { fills, markers }: Known): OriginalStatus {
+export function statusOf(entry: "fresh" | "stale" | "none", { fills, markers: hitForPass }: Known): OriginalStatus {
   if (entry === "fresh") return "shared";
-  if (fills.kind === "refused" || (entry === "none" && markers.length > 0)) return "private";
+  if (fills.kind === "refused" || (entry === "none" && hitForPass.length > 0)) return "private";
   if (fills.kind === "doubted") return "doubted";
   if (entry === "stale" || fills.kind === "shared" || fills.kind === "failing") return "shared";
   return fills.kind;
 }
 
-/**
- * How the shield gets an original. `compared-fill`: by a fill whose response must agree with what visitors got.
- * `blind-fill`: by a fill with nothing to compare it with. With `private` and `needs-scout`, it fetches nothing.
- */
-export type Approach = "compared-fill" | "blind-fill" | "private" | typeof NEEDS_SCOUT;
+/** How the shield gets an original. */
+export type Approach =
+  /** By a fill, whose response must agree with what visitors got. */
+  | "compared-fill"
+  /** By a fill, although this shield has no visitor's response to compare it with. */
+  | "uncompared-fill"
+  /** Not at all: each visitor gets the original from the origin. */
+  | "private"
+  /** Not yet. */
+  | typeof NEEDS_SCOUT;
 
 export function approachTo(
   status: OriginalStatus,
-  { isPrefetch, fill, original }: RequestContext,
+  { isPrefetch, fill, original: atRegion }: RequestContext,
   route: Route,
 ): Approach {
-  // The edge omits the expected response (`like`) when `sameForAll` covers the request (image-request.ts).
-  const isVouchedFor = route.sameForAll === true && fill?.like === undefined;
-  if (isVouchedFor || status === "shared") return "compared-fill";
-  // A scouted original may be filled only for the request that sent the scout. Another visitor's scout may have fetched
-  // a captcha, and then the calling region must see the fill too.
-  if (status === "scouted" && original !== undefined) return "compared-fill";
-  // Whether the calling region still shares the original, which this shield may have forgotten. The expected response
-  // (`like`) has a type only if it describes a real rendition.
-  const isSharedBelow = original === "shared" || (fill?.like?.status === 200 && fill.like.type !== undefined);
-  if (isPrefetch || (status === "unknown" && isSharedBelow)) return "blind-fill";
+  // The response that the calling region expects. Its edge omits it if `sameForAll` covers the request.
+  const expected = fill?.like;
+  const isSameForAll = route.sameForAll === true && expected === undefined;
+  if (isSameForAll || status === "shared") return "compared-fill";
+  // Only the request that sent the scout may cause the fill. Another visitor's scout may have fetched a captcha, and
+  // then the calling region must see the fill too.
+  if (status === "scouted" && atRegion !== undefined) return "compared-fill";
+  // The region may still share an original that this shield has forgotten. Only a real rendition has a type.
+  const isSharedAtRegion = atRegion === "shared" || (expected?.status === 200 && expected.type !== undefined);
+  if (isPrefetch || (status === "unknown" && isSharedAtRegion)) return "uncompared-fill";
   return status === "private" ? status : NEEDS_SCOUT;
 }

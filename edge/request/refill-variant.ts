@@ -1,7 +1,11 @@
-// Records which headers a refill must send to reach the variant that a visitor got. A refill has no cookie and no
-// credential. It repeats only the headers of content negotiation, and the class of the device.
-// Invariant: the refill's request has the visitor's cache key and variant. If that is impossible, no variant is
-// recorded, so a refill never prefetches a response that no visitor would find.
+// Describes a visitor's variant so that a refill can request it again after a purge. For example:
+//
+// 1. A browser sends `Accept-Language: de` and a cookie, and the page has `Vary: Accept-Language`.
+// 2. `variantForRefill` returns the header's line, which is stored with the popular URL.
+// 3. After a purge, `headersOfRefill` turns that line into the refill's headers.
+//
+// A refill has no cookie and no credential. If those selected the response, there is no description: the refill would
+// store a variant that no visitor finds.
 
 import { POPULAR_VARIANT_CHARACTERS } from "../../config/runtime/metrics/popular-urls.ts";
 import type { Route } from "../../config/schema/schema.ts";
@@ -18,7 +22,7 @@ import { withOneLanguage } from "./languages.ts";
 import { selectingNames } from "./withheld.ts";
 
 /** The headers that a refill may copy from a visitor: they select variants, but identify nobody. */
-const REPEATED: readonly string[] = ["accept", "accept-encoding", "accept-language", "origin", "sec-ch-ua-mobile"];
+const COPIED: readonly string[] = ["accept", "accept-encoding", "accept-language", "origin", "sec-ch-ua-mobile"];
 
 /** Headers that every browser sends, with the value that a refill uses if the variant does not depend on them. */
 const USUAL: Readonly<Record<string, string | undefined>> = {
@@ -47,26 +51,26 @@ export function selectingIn(route: Route, response: HeadersList): string[] {
  * Whether a refill can fetch this route's responses. False with both `match.when` and `forward: "all"`: the origin may
  * read the header in the condition, which a refill lacks.
  */
-export const isReachable = ({ match, forward }: Route): boolean =>
+export const canRefill = ({ match, forward }: Route): boolean =>
   match.when === undefined || isByUrl(match.when) || forward !== "all";
 
-/** The variant of a visitor's request, as a `variantKey`; undefined if a refill cannot repeat it. */
-export function repeatableVariant(
+/** The variant of a visitor's request, as a `variantKey`; undefined if a refill cannot request it. */
+export function variantForRefill(
   { route, url }: Admitted,
   sent: HeadersList,
   response: HeadersList,
 ): string | undefined {
   const removed = (route.actions?.request?.remove ?? []).map((name) => name.toLowerCase());
   const request = withOneLanguage(withoutRemoved(sent, removed), route);
-  if (!isReachable(route) || needsCookies(route, url, request)) return undefined;
+  if (!canRefill(route) || needsCookies(route, url, request)) return undefined;
   const selecting = selectingIn(route, response).filter((name) => name !== "cookie");
   // A refill cannot send this header, so it would fetch another variant, such as the page instead of a router's data.
-  if (selecting.some((name) => !REPEATED.includes(name) && request.has(name))) return undefined;
-  // A refill for text always repeats Accept-Encoding: another response's `Vary` may have made it select the URL's
+  if (selecting.some((name) => !COPIED.includes(name) && request.has(name))) return undefined;
+  // A refill for text always copies Accept-Encoding: another response's `Vary` may have made it select the URL's
   // variants.
   const type = response.get("content-type");
   if (type === undefined || isCompressible(type)) selecting.push("accept-encoding");
-  const names = REPEATED.filter((name) => selecting.includes(name));
+  const names = COPIED.filter((name) => selecting.includes(name));
   const variant = variantKey(names, request) + (route.key.device ? AGENTS[deviceOf(request)] : "");
   return variant.length > POPULAR_VARIANT_CHARACTERS || /[^\n -~]/.test(variant) ? undefined : variant;
 }
@@ -84,7 +88,7 @@ function needsCookies(route: Route, url: string, request: HeadersList): boolean 
 }
 
 /** The headers that a refill sends to request a variant. */
-export function headersToRepeat(variant: string): Record<string, string> {
+export function headersOfRefill(variant: string): Record<string, string> {
   const headers = Object.fromEntries(headersOfVariant(variant));
   for (const [name, value] of Object.entries(USUAL)) {
     if (value !== undefined && !selects(variant, name)) headers[name] = value;
