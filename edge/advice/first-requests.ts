@@ -3,6 +3,7 @@
 // advice states that condition, and prints its lines commented out. It rests only on real traffic, never on a tool's
 // probes.
 
+import { isOfKind } from "../../config/runtime/explain/causes.ts";
 import { MiB } from "../../config/runtime/units.ts";
 import { partsOfUrl } from "../../config/runtime/url/normal-url.ts";
 import { contradictionsOfSameForAll } from "../../config/schema/validate-routes.ts";
@@ -22,7 +23,6 @@ import { additionSteps, asComments, changeSteps, nameFor, takeName } from "./rou
  * `requests` or `bytes`. One page view stays below both.
  */
 const COSTLY = { share: 0.2, requests: 60, bytes: 16 * MiB };
-const FIRST_CAUSES = ["new", "scout", "query"];
 const CONDITION =
   "Only if the origin sends these files to everybody alike, whatever their login, uncomment the lines below.";
 
@@ -98,7 +98,7 @@ const isSharedFile = (one: RoutedMiss): boolean =>
  * anyway. So are paths with `*`, which a route would read as a pattern.
  */
 const isFirstForFile = (one: RoutedMiss): boolean =>
-  FIRST_CAUSES.includes(one.miss.cause) &&
+  isOfKind(one.miss.cause, "first-visit") &&
   !one.miss.withheld.includes("origin") &&
   !one.path.includes("*") &&
   isSharedFile(one);

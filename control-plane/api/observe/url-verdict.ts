@@ -1,7 +1,7 @@
 // Answers "is this URL cached, and if not, why?" in a sentence, from its explanation. `meridian explain` and the
 // dashboard both begin with it. Only types are imported from the schemas, so the dashboard contains no schema library.
 
-import { explainCause, generalRemedyOf } from "../../../config/runtime/explain/causes.ts";
+import { explainCause, generalRemedyOf, isOfKind } from "../../../config/runtime/explain/causes.ts";
 import { errorText } from "../../../config/runtime/explain/errors.ts";
 import type { StoredVariant } from "../../../config/runtime/explain/explanation-schema.ts";
 import type { ApiExplanation } from "./explanation.ts";
@@ -16,12 +16,9 @@ export interface UrlVerdict {
   readonly remedy?: string | undefined;
 }
 
-/**
- * The temporary causes of misses, which any cacheable URL has now and then. They say nothing about its next request.
- */
-const PASSING_CAUSES: ReadonlySet<string> = new Set(["new", "scout", "query", "at-shield", "stale", "request"]);
-
-const isLasting = (cause: string | undefined): cause is string => cause !== undefined && !PASSING_CAUSES.has(cause);
+/** Any cacheable URL has the other causes now and then, so they say nothing about its next request. */
+const isLasting = (cause: string | undefined): cause is string =>
+  cause !== undefined && !isOfKind(cause, "first-visit", "passing");
 
 const notCached = (cause: string): UrlVerdict => ({
   tone: "warn",

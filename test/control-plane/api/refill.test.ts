@@ -122,6 +122,7 @@ test.each<[Partial<Prefetched>, string]>([
   [{ stored: false, cause: "header-token" }, "private"],
   [{ stored: false, cause: "fragment" }, "private"],
   [{ stored: false, cause: "form-token" }, "private"],
+  [{ stored: false, cause: "unscanned" }, "private"],
   [{ stored: false, cause: "fill-differs" }, "changed"],
   [{ variesMore: true }, "changed"],
   [{ onlyLanguage: "en" }, "changed"],
