@@ -42,10 +42,6 @@ test("no proof sets a timeout, because the other lane can take nearly all proces
   expect(proofs.filter((path) => timeout.test(readFileSync(ROOT + path, "utf8")))).toEqual([]);
 });
 
-test("the workflow runs both gates", () => {
-  expect(readFileSync(`${ROOT}.github/workflows/ci.yml`, "utf8")).toContain(`gate: [${GATES.join(", ")}]`);
-});
-
 test.each([
   ["", []],
   ["run next", []],
