@@ -97,7 +97,11 @@ async function shared(limits: object): Promise<Deployment> {
   const busy = Object.fromEntries(Array.from({ length: HISTORY_NAMES.paths }, (_, at) => [`${BANK}/${at}`, failing]));
   const paths = { ...busy, [SHOP]: own, "https://blog.example/": { ...own, requests: 99 } };
   const lists = { paths, failures: { [BANK]: failing }, urls: { [BANK]: failing }, hosts: { "bank.example": failing } };
-  world.measure("weur", { counters: { "meridian_requests_total|origin|bypass|5xx|bank": 15_000 } }, lists);
+  const counters = {
+    "meridian_requests_total|origin|bypass|5xx|bank": 15_000,
+    "meridian_route_fetches_total|bank|no": 15_000,
+  };
+  world.measure("weur", { counters }, lists);
   const response = { method: "GET", url: BANK, route: "bank", status: 200, outcome: "miss", by: "origin" };
   world.meter("weur").traced = [
     { ...response, requestId: "r", at: world.time, tier: "shard", cacheStatus: [], timings: {} },
@@ -134,7 +138,8 @@ test.each([HOST, FOLDER])("the traffic of %j is its own, also beside a busy site
     (await (await call(world, as, "GET /v1/traffic")).json()) as TrafficResponse;
   const own = await traffic("shop");
   expect(own).toMatchObject({ total: { requests: 11, hits: 10, errors: 0 }, series: [], purges: [] });
-  expect([own.fault, own.countries]).toEqual([undefined, undefined]);
+  expect([own.fault, own.countries, own.routeCosts]).toEqual([undefined, undefined, undefined]);
+  expect((await traffic("admin")).routeCosts).toMatchObject([{ route: "bank", fetches: 15_000 }]);
   expect((await traffic("admin")).fault?.title).toBe("Most requests fail on bank.example");
 });
 
