@@ -124,6 +124,17 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
     expect(await background(".dot")).not.toBe(await background("body"));
   });
 
+  it("say what each route costs the origin", async () => {
+    await open();
+    const cells = page.getByRole("table", { name: "Origin time by route" }).locator("tbody tr > *");
+    await expect
+      .poll(() => cells.allInnerTexts())
+      .toEqual([
+        ...["search-results-with-many-filters", "3.00k", "1.20k", "0", "12", "2.50 s"],
+        ...["pages", "32.4", "400", "250", "0", "81.0 ms"],
+      ]);
+  });
+
   it.each(SCREENS)("fit %s, and people can use them with any device", async (name, width, schemes) => {
     await open(width);
     await page.evaluate(AXE);

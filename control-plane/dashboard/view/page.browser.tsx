@@ -24,6 +24,7 @@ import { errorsPanel, tailPanel } from "./requests.browser.tsx";
 import { countriesPanel } from "./site/countries.browser.tsx";
 import { endingsPanel } from "./site/endings.browser.tsx";
 import { figuresPanel } from "./site/figures.browser.tsx";
+import { routeCostsPanel } from "./site/route-costs.browser.tsx";
 import { summaryPanel } from "./site/summary.browser.tsx";
 import { urlDialog } from "./site/url.browser.tsx";
 import { urlsPanel } from "./site/urls.browser.tsx";
@@ -65,6 +66,7 @@ function view(state: PageState, controls: PageControls): readonly (JSX.Element |
         endingsPanel(trafficIn(state)),
         urlsPanel(state, controls),
         figuresPanel(trafficIn(state)),
+        routeCostsPanel(state),
         countriesPanel(state, controls),
         mapPanel(state),
       ];

@@ -150,6 +150,22 @@ it("shows the last hour's countries with their regions, also in --json", async (
   expect(JSON.parse(json.out)).toEqual({ ...TOPS, countries });
 });
 
+it("shows what each route has cost the origin without --verbose, also in --json", async () => {
+  const routeCosts = [
+    { route: "diffs", fetches: 1_200, fills: 0, timeouts: 12, seconds: 3_000.04 },
+    { route: "pages", fetches: 40, fills: 25, timeouts: 0, seconds: 3.26 },
+    { route: "files", fetches: 9, fills: 9, timeouts: 0, seconds: 0.1 },
+  ];
+  const hour = { ...EXAMPLES.traffic, routeCosts };
+  const address = await api.start((_, count) => ({ status: 200, body: count % 3 === 1 ? TOPS : hour }));
+  const { out } = await runCommand(register, ["top", "--rows", "2", "--api", address]);
+  expect(out).toMatch(
+    /SECONDS +FETCHES +FILLS +TIMEOUTS .*\n3,000\.0 +1,200 +0 +12 +diffs\n +3\.3 +40 +25 +0 +pages\n\n/,
+  );
+  const json = await runCommand(register, ["top", "--json", "--api", address]);
+  expect(JSON.parse(json.out)).toEqual({ ...TOPS, routeCosts });
+});
+
 it.each([
   ["says why visitors get original images", undefined, true],
   ["requests no statistics with a limited token", { at: EXAMPLES.traffic.since }, false],
