@@ -15,7 +15,7 @@ async function search(query, limit, responds = () => true) {
     if (!responds(region, until)) return undefined;
     const [regions, end] = [region ? [region] : REGIONS, new Date(until).getUTCHours()];
     const rows = regions.flatMap(() => [1, 2, 3].map((back) => ({ at: at(end - back), tookMillis: 12 - end + back })));
-    const valuesOf = (row) => (groupBy === "minute" ? { minute: row.at } : { path: "/" });
+    const valuesOf = (row) => (groupBy === "path" ? { path: "/" } : { [groupBy]: row.at });
     const groups = rows.map((row) => ({ values: valuesOf(row), requests: 1, stored: 1, meanMillis: row.tookMillis }));
     const stopped = end > 3 ? regions.map((id) => ({ region: id, at: at(end - 3) })) : [];
     const lists = groupBy ? { requests: [], groups } : { requests: rows, groups: [] };
@@ -31,9 +31,9 @@ test("groups are added up over the whole period", async () => {
   expect(notes).toEqual([`Searched from ${at(0)} to ${at(12)}.`]);
 });
 
-test("minutes are sorted by time", async () => {
-  const { groups } = await search({ groupBy: "minute" }, 100);
-  expect(groups.map(({ values }) => values.minute)).toEqual(Array.from({ length: 12 }, (_, hour) => at(hour)));
+test.each(["minute", "hour", "day"])("groups by %s are sorted by time", async (groupBy) => {
+  const { groups } = await search({ groupBy }, 100);
+  expect(groups.map(({ values }) => values[groupBy])).toEqual(Array.from({ length: 12 }, (_, hour) => at(hour)));
 });
 
 test("the slowest request may be the oldest", async () => {
