@@ -50,20 +50,20 @@ export type Approach =
   /** Not yet. */
   | typeof NEEDS_SCOUT;
 
-export function approachTo(
-  status: OriginalStatus,
-  { isPrefetch, fill, original: atRegion }: RequestContext,
-  route: Route,
-): Approach {
-  // The response that the calling region expects. Its edge omits it if `sameForAll` covers the request.
-  const expected = fill?.like;
-  const isSameForAll = route.sameForAll === true && expected === undefined;
-  if (isSameForAll || status === "shared") return "compared-fill";
-  // Only the request that sent the scout may cause the fill. Another visitor's scout may have fetched a captcha, and
-  // then the calling region must see the fill too.
-  if (status === "scouted" && atRegion !== undefined) return "compared-fill";
-  // The region may still share an original that this shield has forgotten. Only a real rendition has a type.
-  const isSharedAtRegion = atRegion === "shared" || (expected?.status === 200 && expected.type !== undefined);
-  if (isPrefetch || (status === "unknown" && isSharedAtRegion)) return "uncompared-fill";
+/** Chooses by what the shield knows, and by what the calling region says in its request for the rendition. */
+export function approachTo(status: OriginalStatus, context: RequestContext, route: Route): Approach {
+  // The response that the region's visitors got, which a fill should match.
+  const expected = context.fill?.like;
+  // With `sameForAll`, the edge names no such response, and the owner has said that any fill will do.
+  const needsNoScout = route.sameForAll === true && expected === undefined;
+  // Another visitor's scout is not enough. It may have fetched a captcha, which only its own region would notice.
+  const followsOwnScout = status === "scouted" && context.original !== undefined;
+  if (needsNoScout || followsOwnScout || status === "shared") return "compared-fill";
+
+  // This shield may have forgotten an original that the region still shares, or has a rendition of.
+  const regionHasRendition = expected?.status === 200 && expected.type !== undefined;
+  const isForgotten = status === "unknown" && (context.original === "shared" || regionHasRendition);
+  if (context.isPrefetch || isForgotten) return "uncompared-fill";
+
   return status === "private" ? status : NEEDS_SCOUT;
 }

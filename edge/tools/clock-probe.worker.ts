@@ -1,8 +1,11 @@
-// Probes a Durable Object's clock for `meridian doctor`. Meridian relies on two things when a timer is late
-// (config/runtime/time/request-clock.ts). A cleared timer holds no clock, which complete purges need. And `nextEvent`
-// leaves the timer's event, so that a late timer's work has the true time. One reading tests both, and stays behind if
-// either fails. A computation makes two timers late, and calls to another object then show how much time has really
-// passed. This file only measures, and evaluates nothing.
+// Measures a Durable Object's clock for `meridian doctor`. On Cloudflare, the clock stops at the due time of the earliest
+// pending timer. Meridian gets the true time by clearing late timers, and by reading the clock in a later event
+// (config/runtime/time/request-clock.ts). Complete purges depend on that, so this probe tries it:
+//
+// 1. Two timers are set, for 1 and 2 ms. A computation of about 50 ms makes both late.
+// 2. In the first timer's callback, the clock may show 1 ms.
+// 3. In the next event, with the second timer cleared, it must show about 50 ms. If it shows 1 or 2, the method fails.
+// 4. Calls to another object tell how much time has really passed.
 
 import { keepBusy } from "../../config/rpc/node-info.worker.ts";
 import type { ProbedClock } from "../../config/rpc/probes-schema.ts";
@@ -37,11 +40,14 @@ async function sample(call: () => Promise<unknown>): Promise<ProbedClock> {
       resolve({ inTimerMillis, afterTimerMillis: now() - startedAt });
     });
   });
+  // This timer only holds the clock back, until it is cleared.
   const clearSecond = start(millis(2), () => undefined);
   keepBusy(STEPS);
   const readings = await promise;
   await call();
   const calledAt = now();
   await call();
-  return { ...readings, passedMillis: calledAt - startedAt - (now() - calledAt) };
+  // The second call shows how much of that time the first one took.
+  const roundTrip = now() - calledAt;
+  return { ...readings, passedMillis: calledAt - startedAt - roundTrip };
 }

@@ -1,9 +1,8 @@
-// A refiller is a Durable Object that prefetches a list of URLs in its region, for a refill. The control API could not
-// do that quickly enough itself: an invocation waits for six responses at a time, and each request would travel to the
-// region and back.
-// A refiller stores nothing, and belongs to the meters' class, because another class would need a migration in every
-// wrangler.toml.
-// Invariant: a refiller works on one order at a time, so simultaneous refills do not add up at the origin.
+// A *refill* fetches popular URLs again after a purge. A refiller is the Durable Object that does so in one region. The
+// control API would be too slow: it can wait for only six responses at once, and each would travel to the region and back.
+// A refiller stores nothing. ../worker.ts runs it inside the meters' class, because a class of its own would need a
+// migration in every wrangler.toml.
+// An order begins when the previous one has ended or run out of time, so simultaneous refills do not add up at the origin.
 
 import type { Environment } from "../../config/rpc/environment.worker.ts";
 import {
@@ -16,10 +15,10 @@ import { after, now } from "../../config/runtime/time/timers.worker.ts";
 import { WorkerPorts } from "../serve/ports.worker.ts";
 import { prefetchUrl } from "./prefetch.worker.ts";
 
-/** Responds to a `RefillOrder` with a result for each query, or null for a query that has no result in time. */
+/** Responds to a `RefillOrder` with its queries' results. One that has no result in time is null, or missing at the end. */
 export class Refiller {
   readonly #env: Environment;
-  #last: Promise<unknown> = Promise.resolve();
+  #previousOrder: Promise<unknown> = Promise.resolve();
 
   constructor(_ctx: DurableObjectState, env: Environment) {
     this.#env = env;
@@ -30,13 +29,14 @@ export class Refiller {
     const order = await request.json<RefillOrder>();
     const giveUpAt = now() + order.withinMillis;
     const results: Prefetched[] = [];
-    const over = Promise.withResolvers<void>();
-    const cancelTimer = after(order.withinMillis, over.resolve);
-    void this.#last.then(() => this.#prefetchUrl(order, giveUpAt, results)).then(over.resolve);
-    this.#last = over.promise;
+    // The order ends with its last result, or at its deadline. Its time in the queue counts towards that.
+    const ended = Promise.withResolvers<void>();
+    const cancelTimer = after(order.withinMillis, ended.resolve);
+    void this.#previousOrder.then(() => this.#run(order, giveUpAt, results)).then(ended.resolve);
+    this.#previousOrder = ended.promise;
     const body = new ReadableStream<Uint8Array>({
       async start(controller) {
-        await over.promise;
+        await ended.promise;
         cancelTimer();
         controller.enqueue(new TextEncoder().encode(JSON.stringify(results)));
         controller.close();
@@ -46,7 +46,7 @@ export class Refiller {
   }
 
   /** Puts each result at its query's index. A query that times out is tried once more. Never rejects. */
-  async #prefetchUrl({ queries, concurrency }: RefillOrder, giveUpAt: number, results: Prefetched[]): Promise<void> {
+  async #run({ queries, concurrency }: RefillOrder, giveUpAt: number, results: Prefetched[]): Promise<void> {
     const failed = (error: unknown): Prefetched => ({ kind: "failed", detail: String(error).slice(0, 200) });
     // The isolate may have served no client yet, and then knows only the compiled configuration.
     const ports = new WorkerPorts(this.#env);

@@ -1,5 +1,5 @@
-// Decides whether a miss fetches now, or first waits for other visitors' fetches. That wait is the cache lock: its
-// holder finds out whether the response may be shared, and the others then look again.
+// Decides whether a miss fetches now, or first waits until other visitors' fetches have shown whether the response may
+// be shared. A request that only needs the same response does not wait here: it joins that fetch (fetch.ts).
 
 import { millis } from "../../../config/runtime/units.ts";
 import { flightMemory } from "../../body/flight-memory.ts";
@@ -16,7 +16,8 @@ import { hasStandby, mayServeStale, STALE_AFTER_MILLIS, serveStale } from "./sta
 
 /** The next phase of a request that no stored response can serve. */
 export function miss(state: RequestState, missed: Omit<Fetching, "flightKind">): Phase {
-  const { round, sharing, found, needs } = { ...missed, ...apartFromOthers(state, missed.sharing) };
+  const { round, found } = missed;
+  const { sharing = missed.sharing, needs = missed.needs } = apartFromOthers(state, missed.sharing);
   const { shardRequest } = state;
   const { reuseCheck, flights } = state.parts;
   const { flightKind, awaitsOthers } = planMiss(shardRequest, {
@@ -45,10 +46,7 @@ export const missAgain = (state: RequestState, round: Round, sharing: SharingDec
  * Keeps a miss from waiting for a fill whose response may be a one-off: the request gets its own fetch. One shared
  * fill at a time continues, to detect when the URL stops changing.
  */
-function apartFromOthers(
-  state: RequestState,
-  { kind }: SharingDecision,
-): Pick<Fetching, "sharing"> | Pick<Fetching, "needs"> {
+function apartFromOthers(state: RequestState, { kind }: SharingDecision): Partial<Pick<Fetching, "sharing" | "needs">> {
   const { key, visitor, waits } = state.shardRequest;
   const unconfirmed = kind === "stored" || kind === "fill" ? state.known.unconfirmed : undefined;
   if (unconfirmed === undefined || (!unconfirmed.keepsChanging && mayWaitFor(waits, "fill"))) return {};

@@ -55,8 +55,10 @@ function handleStored(state: RequestState, phase: Arrived, result: StoredResult)
   const { round } = phase;
   const { flight, isLeader } = phase.joined;
   if (isLeader && result.response.meta?.answered.outcome === "stale") void followShield(state, result);
-  const isRefused = !reuseCheck.mayRelease(shardRequest, result);
-  if (isRefused) {
+  // A response that fails the check is fetched again. If purges overtake that fetch too, the request may take it
+  // (../repetition.ts).
+  const failsCheck = !reuseCheck.mayRelease(shardRequest, result);
+  if (failsCheck) {
     const isOutdated = reuseCheck.isOutdated(shardRequest, result);
     // A purge of `product-7` may have arrived during the fetch. Only the response shows that it has this tag, so this
     // is the first chance to keep further requests from joining the flight.
@@ -75,13 +77,13 @@ function handleStored(state: RequestState, phase: Arrived, result: StoredResult)
   const isLeadersOwn = visitor.isForwarded && !isReusable(result.entry.response, visitor, policy);
   if (isLeadersOwn && !isLeader) return look(round, "own-fill");
   const why = whyForwarded(phase);
-  const own = isRefused
+  const own = failsCheck
     ? responder.overtaken(shardRequest, result, why)
     : state.withWarmHint(responder.fromFill(shardRequest, result, why), result);
   let ending = done(own);
   if (result.isUnconfirmed) ending = done({ ...own, meta: { ...own.meta, isUnconfirmed: true } });
   else if (flight.shared && !isLeadersOwn) ending = state.share(round, own, result.entry, result.vary);
-  return endFetched(state, ending, result, isRefused);
+  return endFetched(state, ending, result, failsCheck);
 }
 
 /**
