@@ -31,6 +31,8 @@ export class TracedResponses {
     if (meta.referred !== undefined) return;
     const { requestId, tier, route, url, content } = context;
     const { answered, cacheStatus, outcomes = [], timings, bornAt } = meta;
+    // A client that has left gets no response. The edge records its request as 499.
+    if (outcomes.at(-1)?.detail === "client-gone") return;
     const [list, max] = answered.outcome === "hit" ? [this.#hits, TRACED_HITS] : [this.#others, TRACED_OTHERS];
     list.push({
       requestId,

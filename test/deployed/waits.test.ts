@@ -119,6 +119,14 @@ describe("a client that leaves after a wait", () => {
     expect((await read(site, "stats")).total).toMatchObject({ clientErrors: 0 });
   });
 
+  test("has no 502 among its details, which no client got", async () => {
+    const site = await visited({ respond: slow(20_000), pathOf: (index) => `/tea/${index}` });
+    await site.pass(30_000);
+    const [{ requestId }] = (await read(site, "requests?status=499")).requests;
+    const { responses } = await read(site, `requests/${requestId}`);
+    expect(responses.map(({ tier, status }) => [tier, status])).toEqual([["edge", 499]]);
+  });
+
   test("leaves its write's result in the log too", async () => {
     const site = await visited({ respond: slow(12_000), method: "DELETE" });
     await site.pass(30_000);
