@@ -23,6 +23,19 @@ test.each([
   expect(fetch).toHaveBeenCalledTimes(requests);
 });
 
+test("a session that began in an outage learns its rights before it reads the audit log", async () => {
+  const paths: string[] = [];
+  let isDown = true;
+  const api = apiWith(async (url) => {
+    paths.push(new URL(url).pathname);
+    return isDown ? new Response("", { status: 502 }) : Response.json({ caller: { scopes: ["read"], limited: false } });
+  });
+  expect(await api.call("audit", "audit")).toMatchObject({ problem: { status: 502 } });
+  isDown = false;
+  expect(await api.call("audit", "audit")).toMatchObject({ problem: { code: "scope-missing" } });
+  expect(paths).toEqual(["/v1/regions", "/v1/regions"]);
+});
+
 test("the responses of this release's API are read", async () => {
   const deployment = await Deployment.start();
   const api = apiWith((url) => deployment.request(new URL(url).pathname));
