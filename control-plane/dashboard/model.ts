@@ -7,8 +7,6 @@ import { type EpochMillis, epochMillis } from "../../config/runtime/units.ts";
 import type { Responses } from "./responses.ts";
 
 export type RegionList = Responses["regions"];
-/** What the session's token may do. */
-export type Caller = NonNullable<RegionList["caller"]>;
 export type Region = RegionList["regions"][number];
 export type LostRegion = NonNullable<RegionList["lostRegions"]>[number];
 export type CutLink = NonNullable<RegionList["cutLinks"]>[number];

@@ -40,19 +40,19 @@ async function loadAll(session: PageSession): Promise<void> {
   const { api, dispatch } = session;
   const [list, stats, purges, responses] = await Promise.all([
     api.call("regions", "regions"),
-    session.state().caller?.limited ? undefined : api.call("stats", "stats"),
+    api.call("stats", "stats"),
     api.call("purges", PURGES),
     loadView(session),
   ]);
   const now = epochMillis(Date.now());
+  if (list.kind === "problem") return dispatch({ kind: "lost", at: now, problem: list.problem, responses });
   dispatch({ kind: "responded", responses });
-  if (list.kind === "problem") return dispatch({ kind: "lost", at: now, problem: list.problem });
-  const lacksStats = stats?.kind === "problem" && stats.problem.code !== "host-not-allowed";
+  const lacksStats = stats.kind === "problem" && stats.problem.code !== "host-not-allowed";
   dispatch({
     kind: "refreshed",
     receivedAt: now,
     list: list.value,
-    sample: stats?.kind === "value" ? stats.value : undefined,
+    sample: stats.kind === "value" ? stats.value : undefined,
     ...(purges.kind === "value" && { purges: purges.value.purges, cursor: purges.value.cursor }),
     failedCalls: {
       ...(lacksStats && { stats: stats.problem }),

@@ -10,7 +10,7 @@ import { queryOf } from "./api-client.browser.ts";
 import { DASHBOARD_LIMITS } from "./limits.ts";
 import { isRefusal } from "./model.ts";
 import type { PageSession } from "./session.browser.ts";
-import { maySearchIn, type PageState } from "./state.ts";
+import type { PageState } from "./state.ts";
 import { filterProblem, isSearch, type TailFilters, type TailState } from "./tail.ts";
 
 /** When a live view searches again, because the requests from just before it opened were still on their way. */
@@ -59,7 +59,7 @@ export function liveStream({ api, signal, state, dispatch }: PageSession): LiveS
 
   async function search(filters: TailFilters, stopped: AbortSignal): Promise<void> {
     const period = readPeriod(filters, "local", Date.now());
-    if (typeof period === "string" || !maySearchIn(state())) return;
+    if (typeof period === "string") return;
     const call = async (query: PastRequestsQuery) => {
       const past = stopped.aborted ? undefined : await api.call("pastRequests", `requests?${queryOf(query)}`);
       if (past?.kind === "problem" && !stopped.aborted) dispatch({ kind: "searched", past });

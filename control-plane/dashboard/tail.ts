@@ -103,6 +103,29 @@ export function withPast(tail: TailState, past: PageResult<Responses["pastReques
   return { ...tail, past, requests: latest([...found, ...tail.requests]) };
 }
 
+/**
+ * One page of a search, and the instant before which the next page begins. A list that was cut may lack some requests
+ * of its oldest millisecond, so that whole millisecond is left to the next page, unless it fills this one.
+ */
+export function pageOf(found: Responses["pastRequests"]): { page: Responses["pastRequests"]; olderThan?: string | undefined } {
+  const oldest = found.requests.at(-1);
+  if (!found.hasMore || oldest === undefined) return { page: found };
+  const newer = found.requests.filter(({ at }) => at !== oldest.at);
+  const requests = newer.length > 0 ? newer : found.requests;
+  return { page: { ...found, requests }, olderThan: requests.at(-1)?.at };
+}
+
+/** The row of the request `id`, if a list has it. A search's row wins, because it says more. */
+export const rowOf = ({ requests, past }: TailState, id: string | undefined): PageTailRequest | undefined =>
+  [...requests, ...(past?.kind === "value" ? past.value.requests : [])].findLast(({ requestId }) => requestId === id);
+
+/** What a row says about its request, in the form of the API's details. */
+export const tracedFromRow = (row: PageTailRequest): Responses["request"] => {
+  const { requestId, method, host, path, route, region, at, status, outcome, cause, tookMillis } = row;
+  const response = { region, tier: "edge" as const, at, status, outcome, cause, cacheStatus: [], timingsMillis: { total: tookMillis } };
+  return { requestId, method, url: `${host}${path}`, route, responses: [response] };
+};
+
 /** A write whose client left has two rows. */
 export const rowKeyOf = ({ requestId, status }: PageTailRequest): string => `${requestId} ${status}`;
 

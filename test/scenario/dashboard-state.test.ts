@@ -208,22 +208,38 @@ describe.skipIf(executable === undefined)(`the dashboard's state${reason}`, () =
       expect(await page.evaluate("sessionStorage.length")).toBe(0);
     });
 
-    it("with limits is offered no drain, repeats no refused call, and finds its purge behind others'", async () => {
+    it("with limits is offered no drain, and finds its purge behind others'", async () => {
       const token = await createToken({ name: "editor", scopes: ["read", "purge"], hosts: ["news.example"] });
       await call("purges", { urls: ["https://news.example/old"] });
       for (let other = 0; other < 105; other += 1) await call("purges", { tags: [`other-${other}`] });
       await open("Network", token);
       await page.getByRole("table", { name: "Regions" }).waitFor();
       expect(await page.getByRole("button", { name: /^Drain/ }).count()).toBe(0);
-      await link("Access").click();
-      await page.getByText(/lacks the scope audit\. Sign in/).waitFor();
-      await nextRefresh();
-      await nextRefresh();
-      expect([requestsFor("/v1/audit"), requestsFor("/v1/stats")]).toEqual([1, 0]);
+      const headings = await page.getByRole("table", { name: "Regions" }).getByRole("columnheader").allInnerTexts();
+      expect(headings).toEqual(["Region", "State", "Shards"]);
+      await page.getByText(/so they need a token without limits/).waitFor();
       await link("Purges").click();
       await page.getByText("No purge on this page is within this token's limits.").waitFor();
       await button("Older").click();
       await page.locator(".purges").getByText("https://news.example/old").waitFor();
+    });
+
+    it("with limits is in the audit log for a purge outside them, but not for opening every view", async () => {
+      const prefixes = ["https://news.example/images"];
+      const token = await createToken({ name: "colleague", scopes: ["read", "purge"], prefixes });
+      await open("Site", token);
+      for (const view of ["Caching", "Requests", "Purges", "Network", "Access"]) {
+        await link(view).click();
+        await nextRefresh();
+      }
+      await page.getByText(/lacks the scope audit\. Sign in/).waitFor();
+      await link("Purges").click();
+      await page.getByRole("textbox", { name: "URLs" }).fill("https://news.example/prices");
+      await button("Purge 1 URL").click();
+      const logged = async () => (await call<{ entries: object[] }>("audit?by=colleague")).entries;
+      await expect.poll(logged, SOON).toMatchObject([{ action: "POST /v1/purges", outcome: "host-not-allowed" }]);
+      await open("Access");
+      await page.getByRole("row", { name: /colleague.*news\.example\/prices.*outside the token's limits/ }).waitFor();
     });
   });
 
@@ -270,6 +286,31 @@ describe.skipIf(executable === undefined)(`the dashboard's state${reason}`, () =
       .getByRole("table", { name: "Groups of past requests" })
       .locator("tr", { hasText: "/products/9" });
     await expect.poll(() => group.locator("th, td").first().innerText(), SOON).toBe("3");
+  });
+
+  it("shows a live row's own details if its request was not stored, and says that it has copied them", async () => {
+    await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+    const missing = { code: "no-such-request", title: "No region remembers this request" };
+    await page.route("**/v1/requests/*", (route) => route.fulfill({ status: 404, json: missing }));
+    await open("Requests");
+    const row = page.getByRole("table", { name: "Live requests" }).getByText("/products/4").first();
+    await expect.poll(() => cdn.visit("/products/4", "DE").then(() => row.isVisible()), SOON).toBe(true);
+    await row.click();
+    await page.getByRole("dialog").getByRole("row", { name: /^weur edge 200/ }).waitFor();
+    await page.getByText(/^These details come from the list/).waitFor();
+    await button("Copy").click();
+    await page.getByText("Copied.").waitFor();
+    expect(await page.evaluate("navigator.clipboard.readText()")).toMatch(/GET \S+\/products\/4\n.*weur +edge +200/s);
+  });
+
+  it("shows no rows below the error for an unreadable Since", async () => {
+    await open("Requests");
+    const rows = page.locator(".tail table");
+    await expect.poll(() => cdn.visit("/products/1", "DE").then(() => rows.isVisible()), SOON).toBe(true);
+    await page.getByLabel("Since").fill("yesterday");
+    await button("Apply").click();
+    await page.locator(".tail .error", { hasText: /^Since and Until take/ }).waitFor();
+    expect(await rows.count()).toBe(0);
   });
 
   it("does not take one failed call for a lost connection", async () => {

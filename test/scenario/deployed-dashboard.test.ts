@@ -1,6 +1,6 @@
-// A deployment's dashboard in a real browser: sign-in through Cloudflare Access, an outage with its recovery, and the
-// idle mode. Behind a stand-in for Access runs the whole deployed script on virtual time. The page's clock stands still
-// too, so minutes pass only when a test says so.
+// A deployment's dashboard in a real browser: sign-in through Cloudflare Access, addresses in the audit log, a search of
+// past days, an outage with its recovery, and the idle mode. Behind a stand-in for Access runs the whole deployed script
+// on virtual time. The page's clock stands still too, so minutes pass only when a test says so.
 
 import { KeyObject, verify } from "node:crypto";
 import type { Browser, Page } from "playwright-core";
@@ -14,6 +14,7 @@ import { page as sitePage, WholeSite } from "../deployed/whole-site.node.ts";
 import {
   type AccessProxy,
   APPLICATION,
+  CLIENT_ADDRESS,
   RESOLVER_RULES,
   startAccessProxy,
   TEAM_KEYS,
@@ -126,6 +127,47 @@ describe.skipIf(executable === undefined)(`a deployment's dashboard${reason}`, (
     await page.getByText("You are logged out.").waitFor();
     await page.goto(access.url);
     await page.getByLabel("Email").waitFor();
+  });
+
+  it("shows in the audit log from which address a person has purged", async () => {
+    await signIn();
+    await up();
+    await page.getByRole("link", { name: "/start" }).click();
+    await page.getByRole("button", { name: "Purge this URL" }).click();
+    await page.getByRole("button", { name: "Close" }).click();
+    await page.getByRole("link", { name: "Access", exact: true }).click();
+    await refreshUntil(/access:ann@shop\.example/);
+    const entry = page.getByRole("table", { name: "Audit log" }).getByRole("row", { name: /ann@shop\.example/ });
+    expect(await entry.locator("[data-name=Address]").innerText()).toBe(CLIENT_ADDRESS);
+  });
+
+  it.each([1280, 375])("finds requests that are days old, page by page, on a screen of %i px", async (width) => {
+    const paths = Array.from({ length: DASHBOARD_LIMITS.dashboardPastRequests + 10 }, (_, index) => `/old/${index}`);
+    await visit(...paths);
+    await inTurn(() => site.pass(3 * 86_400_000));
+    await page.clock.setSystemTime(site.time.now);
+    await page.setViewportSize({ width, height: 800 });
+    await signIn();
+    await page.getByText(/^Updated /).waitFor({ state: "attached" });
+    await page.goto(`${access.url}/?path=/old/&since=2d#requests`);
+    await page.getByText(/^No stored request matches/).waitFor();
+    await page.getByLabel("Since").fill("4d");
+    await page.keyboard.press("Enter");
+    const links = page.getByRole("table", { name: "Past requests" }).getByRole("link");
+    await links.filter({ hasText: paths.at(-1) }).waitFor();
+    const newer = await links.allTextContents();
+
+    await page.getByRole("button", { name: "Older" }).press("Enter");
+    await links.filter({ hasText: "/old/0" }).waitFor();
+    const shown = [...newer, ...(await links.allTextContents())].map((text) => text.slice(text.indexOf("/")));
+    expect(shown).toEqual(paths.toReversed());
+    expect(await page.locator(":focus").innerText()).toBe("Older");
+    const overflowOf = (selector: string) => page.locator(selector).evaluate((one) => one.scrollWidth - one.clientWidth);
+    expect([await overflowOf("#tail-since"), await overflowOf("#tail-until")]).toEqual([0, 0]);
+
+    await links.last().click();
+    await page.getByRole("table", { name: "Tiers" }).getByRole("rowheader", { name: "apac" }).first().waitFor();
+    expect(await overflowOf("dialog")).toBe(0);
   });
 
   it("shows no figures to a person whom Access admits, but who has no grant", async () => {

@@ -8,6 +8,7 @@ import {
   filtersFrom,
   NO_FILTERS,
   type PageTailRequest,
+  pageOf,
   withEvents,
   withFilters,
 } from "../../../control-plane/dashboard/tail.ts";
@@ -82,4 +83,25 @@ it("names the regions that do not respond, until they do", () => {
 it("counts the requests that were too many to show", () => {
   const omitted = { kind: "omitted", region: "weur", omitted: 170, shown: 30 } as const;
   expect(withEvents(EMPTY_TAIL, [omitted, omitted]).omitted).toBe(340);
+});
+
+it.each([
+  ["distinct times", [9, 8, 7, 6, 5, 4, 3]],
+  ["one millisecond on both sides of a page's end", [9, 8, 7, 7, 5, 5, 3]],
+  ["exactly one page", [9, 8, 7]],
+])("pages of three show each request once, with %s", (_, times) => {
+  const stored = times.map((time, index) => ({ ...request(`${index}`), at: new Date(time).toISOString() }));
+  const shown: PageTailRequest[] = [];
+  for (let until: string | undefined = new Date(10).toISOString(); until !== undefined; ) {
+    const matches = stored.filter(({ at }) => at < until);
+    const { page, olderThan } = pageOf({ requests: matches.slice(0, 3), hasMore: matches.length > 3 });
+    shown.push(...page.requests);
+    until = olderThan;
+  }
+  expect(shown).toEqual(stored);
+});
+
+it("goes on to older requests if one millisecond fills a page", () => {
+  const requests = [request("a"), request("b")];
+  expect(pageOf({ requests, hasMore: true })).toMatchObject({ page: { requests }, olderThan: requests[0].at });
 });

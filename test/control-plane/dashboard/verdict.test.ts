@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { epochMillis } from "../../../config/runtime/units.ts";
 import type { Region } from "../../../control-plane/dashboard/model.ts";
-import { type PageState, SIGNED_OUT } from "../../../control-plane/dashboard/state.ts";
+import { type PageState, reduce, SIGNED_OUT } from "../../../control-plane/dashboard/state.ts";
 import { verdictOf } from "../../../control-plane/dashboard/verdict.ts";
 import { region, sampleOf } from "./samples.ts";
 
@@ -57,4 +57,20 @@ it("says so if the control API is silent, since the state is then old", () => {
   });
   const refused = { ...connection, problem: { status: 403, title: "The token lacks a scope", errors: [] } };
   expect(verdictOf(state([], { connection: refused }), "").sentence).toBe("The token lacks a scope");
+});
+
+it("keeps the site's figures in an outage, and speaks of a last known state only if it has some", () => {
+  const problem = { status: 0, title: "No response", errors: [] };
+  const traffic = { kind: "value", value: { spanSeconds: 60, series: [] } };
+  const failed = { kind: "problem", problem } as const;
+  const inOutage = (responses: PageState["responses"]) =>
+    reduce(state([region("weur")], { session: { kind: "signed-in", by: "token" }, responses }), {
+      kind: "lost",
+      at: epochMillis(50_000),
+      problem,
+      responses: { traffic: failed, top: failed },
+    });
+  expect(inOutage({ traffic }).responses).toEqual({ traffic, top: failed });
+  expect(verdictOf(inOutage({ traffic }), "").detail).toBe("This page shows the last known state.");
+  expect(verdictOf(inOutage({}), "").detail).toBe("The state of your site is unknown.");
 });
