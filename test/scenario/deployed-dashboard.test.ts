@@ -10,6 +10,7 @@ import { bundleDashboard } from "../../control-plane/dashboard/build.node.ts";
 import { DASHBOARD_LIMITS } from "../../control-plane/dashboard/limits.ts";
 import { refreshPause } from "../../control-plane/dashboard/refresh-mode.ts";
 import { findBrowser } from "../../control-plane/doctor/find-browser.node.ts";
+import { START } from "../cost/isolate.node.ts";
 import { page as sitePage, WholeSite } from "../deployed/whole-site.node.ts";
 import {
   type AccessProxy,
@@ -145,7 +146,7 @@ describe.skipIf(executable === undefined)(`a deployment's dashboard${reason}`, (
     const paths = Array.from({ length: DASHBOARD_LIMITS.dashboardPastRequests + 10 }, (_, index) => `/old/${index}`);
     await visit(...paths);
     await inTurn(() => site.pass(3 * 86_400_000));
-    await page.clock.setSystemTime(site.time.now);
+    await page.clock.setSystemTime(START + site.time.now);
     await page.setViewportSize({ width, height: 800 });
     await signIn();
     await page.getByText(/^Updated /).waitFor({ state: "attached" });
