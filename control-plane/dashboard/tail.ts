@@ -107,7 +107,10 @@ export function withPast(tail: TailState, past: PageResult<Responses["pastReques
  * One page of a search, and the instant before which the next page begins. A list that was cut may lack some requests
  * of its oldest millisecond, so that whole millisecond is left to the next page, unless it fills this one.
  */
-export function pageOf(found: Responses["pastRequests"]): { page: Responses["pastRequests"]; olderThan?: string | undefined } {
+export function pageOf(found: Responses["pastRequests"]): {
+  page: Responses["pastRequests"];
+  olderThan?: string | undefined;
+} {
   const oldest = found.requests.at(-1);
   if (!found.hasMore || oldest === undefined) return { page: found };
   const newer = found.requests.filter(({ at }) => at !== oldest.at);
@@ -122,7 +125,16 @@ export const rowOf = ({ requests, past }: TailState, id: string | undefined): Pa
 /** What a row says about its request, in the form of the API's details. */
 export const tracedFromRow = (row: PageTailRequest): Responses["request"] => {
   const { requestId, method, host, path, route, region, at, status, outcome, cause, tookMillis } = row;
-  const response = { region, tier: "edge" as const, at, status, outcome, cause, cacheStatus: [], timingsMillis: { total: tookMillis } };
+  const response = {
+    region,
+    tier: "edge" as const,
+    at,
+    status,
+    outcome,
+    cause,
+    cacheStatus: [],
+    timingsMillis: { total: tookMillis },
+  };
   return { requestId, method, url: `${host}${path}`, route, responses: [response] };
 };
 

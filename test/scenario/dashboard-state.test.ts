@@ -296,7 +296,10 @@ describe.skipIf(executable === undefined)(`the dashboard's state${reason}`, () =
     const row = page.getByRole("table", { name: "Live requests" }).getByText("/products/4").first();
     await expect.poll(() => cdn.visit("/products/4", "DE").then(() => row.isVisible()), SOON).toBe(true);
     await row.click();
-    await page.getByRole("dialog").getByRole("row", { name: /^weur edge 200/ }).waitFor();
+    await page
+      .getByRole("dialog")
+      .getByRole("row", { name: /^weur edge 200/ })
+      .waitFor();
     await page.getByText(/^These details come from the list/).waitFor();
     await button("Copy").click();
     await page.getByText("Copied.").waitFor();

@@ -163,7 +163,9 @@ describe.skipIf(executable === undefined)(`a deployment's dashboard${reason}`, (
     const shown = [...newer, ...(await links.allTextContents())].map((text) => text.slice(text.indexOf("/")));
     expect(shown).toEqual(paths.toReversed());
     expect(await page.locator(":focus").innerText()).toBe("Older");
-    const overflowOf = (selector: string) => page.locator(selector).evaluate((one) => one.scrollWidth - one.clientWidth);
+    expect((await page.getByLabel("Until").boundingBox())?.y).toBeGreaterThan(0);
+    const overflowOf = (selector: string) =>
+      page.locator(selector).evaluate((one) => one.scrollWidth - one.clientWidth);
     expect([await overflowOf("#tail-since"), await overflowOf("#tail-until")]).toEqual([0, 0]);
 
     await links.last().click();

@@ -92,7 +92,7 @@ it.each([
 ])("pages of three show each request once, with %s", (_, times) => {
   const stored = times.map((time, index) => ({ ...request(`${index}`), at: new Date(time).toISOString() }));
   const shown: PageTailRequest[] = [];
-  for (let until: string | undefined = new Date(10).toISOString(); until !== undefined; ) {
+  for (let until: string | undefined = new Date(10).toISOString(); until !== undefined;) {
     const matches = stored.filter(({ at }) => at < until);
     const { page, olderThan } = pageOf({ requests: matches.slice(0, 3), hasMore: matches.length > 3 });
     shown.push(...page.requests);
