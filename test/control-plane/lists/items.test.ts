@@ -124,6 +124,22 @@ describe("a prefetch", () => {
     expect(refused(text, PREFETCH)).toContain(why);
   });
 
+  test.each(["/caf%c3%a9/", "/%7Eana", "/fonts?family=Tea|Cup", "/a?f={b}", "/a[1]"])(
+    "requests %s as the site links it",
+    (path) => expect([read(H + path, PREFETCH), read(path, PREFETCH)]).toEqual([[path], [path]]),
+  );
+
+  test("requests both spellings of a page, which one purge covers", () => {
+    const list = `${H}/caf%c3%a9\n${H}/caf%C3%A9`;
+    expect(read(list, PREFETCH)).toEqual(["/caf%c3%a9", "/caf%C3%A9"]);
+    expect(read(list)).toEqual(["/caf%C3%A9"]);
+  });
+
+  test.each([`${H}/café`, `${H.toUpperCase()}/café#cups`, `${H}/"caf\\303\\251"`])(
+    "escapes %s as a browser does",
+    (text) => expect(read(text, PREFETCH)).toEqual(["/caf%C3%A9"]),
+  );
+
   test("takes whole lines if the list cannot be a table", () => {
     const paths = ["/about", "/film/tea,12345", "/iiif/200,/0/a.jpg"];
     expect(read(paths.map((path) => H + path).join("\n"), PREFETCH)).toEqual(paths);
