@@ -38,9 +38,14 @@ export function readPeriod({ since, until }: Period, zone: Zone, now: number): P
   return { since: iso(start), until: iso(end) };
 }
 
+/** A name whose last label could be a top-level domain, unlike that of `v1.2` or `index.php`. */
+const DOMAIN = /(?:[^/?#.:]+\.)+(?!(?:php|[sx]?html?|as[hmp]x|asp|jsp|cgi|cfm|js|json)\/)\p{L}[^/?#.:]+/u;
+/** An IP address, `localhost`, or any host with a port. */
+const ADDRESS = /(?:\d+\.){3}\d+|\[[\da-f:]+\]|localhost|[^/?#]+:\d+/u;
+const PATH_FILTER = new RegExp(`^(?:https?://([^/?#]+)|(${DOMAIN.source}|${ADDRESS.source})(?=/))?([^#]*)`, "iu");
+
 /** Splits a URL, a host with a path, or a path. `products/*` becomes `/products/`. */
 export function readPathFilter(text: string): { readonly host: string | undefined; readonly path: string } {
-  const [, ofUrl, bare, rest = ""] =
-    /^(?:https?:\/\/([^/?#]+)|([^/?#]*[.:][^/?#]*|localhost)(?=\/))?([^#]*)/i.exec(text.trim()) ?? [];
+  const [, ofUrl, bare, rest = ""] = PATH_FILTER.exec(text.trim()) ?? [];
   return { host: (ofUrl ?? bare)?.toLowerCase(), path: rest.replace(/\*+$/, "").replace(/^(?=[^/])/, "/") };
 }

@@ -37,5 +37,12 @@ test.each([
   ["shop.example/tea?…", "shop.example", "/tea?…"],
   ["localhost:8787/tea", "localhost:8787", "/tea"],
   ["/go/https://other.example/", undefined, "/go/https://other.example/"],
+  ["192.0.2.7/tea", "192.0.2.7", "/tea"],
+  ["[::1]/tea", "[::1]", "/tea"],
+  ["php.example/tea", "php.example", "/tea"],
+  ["index.php/shop", undefined, "/index.php/shop"],
+  [".well-known/acme-challenge", undefined, "/.well-known/acme-challenge"],
+  ["v1.2/users", undefined, "/v1.2/users"],
+  ["Talk:Tea/archive", undefined, "/Talk:Tea/archive"],
   ["index.php?page=/a", undefined, "/index.php?page=/a"],
 ])("the filter %s has its host and path", (text, host, path) => expect(readPathFilter(text)).toEqual({ host, path }));
