@@ -4,11 +4,14 @@
 
 import { LIMITS } from "../../config/limits.ts";
 
-/** A `cell` ends where its format says. An `argument` or a `line` may be a table's whole row. */
-export type Bounds = "cell" | "argument" | "line";
+/**
+ * A `cell` ends where its format says. A `quoted` text does too, and its separators belong to it. An `argument` or a
+ * `line` may be a table's whole row.
+ */
+export type Bounds = "quoted" | "cell" | "argument" | "line";
 
 /** Where a URL may end before its text does. `xargs` may pass a row such as `URL,123` as one argument. */
-const EARLY_ENDS = { cell: [/\s/], argument: [/\s/, /(?<=^[^{[]*)[,;|](?=\d)/], line: [/\s/, /,/, /;/, /\|/] };
+const EARLY_ENDS = { quoted: [/\s/], cell: [/\s/], argument: [/\s/, /(?<=^[^{[]*)[,;|](?=\d)/], line: [/\s/, /,/, /;/, /\|/] };
 const FURTHER_ITEM = /[,;|](?=https?:\/\/)|(?<![\s,;|])[\s,;|]+(?=\/(?!\/))/i;
 /** The characters of Windows-1252 for the bytes 0x80 to 0x9f. */
 const HIGH_BYTES = "€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ";

@@ -91,8 +91,20 @@ test.each([
   expect(refused(text, { usual, site: H })).toContain("a line of its own");
 });
 
-test("a prefix in quotes may have a comma before a slash", () => {
-  expect(read(`prefix:"${H}/iiif/200,/"`)).toEqual([`prefix ${H}/iiif/200,/`]);
+test.each([
+  `prefix:"${H}/iiif/200,/"`,
+  `{"prefixes": ["${H}/iiif/200,/"]}`,
+  `["prefix:${H}/iiif/200,/"]`,
+  `[{"name": "Tea", "scope": "prefix:${H}/iiif/200,/"}]`,
+  `Name,Scope\nTea,"prefix:${H}/iiif/200,/"`,
+  `Name\tScope\nTea\t"prefix:${H}/iiif/200,/"`,
+])("a prefix in quotes is one item, although it has a comma before a slash: %j", (text) => {
+  expect(read(text)).toEqual([`prefix ${H}/iiif/200,/`]);
+});
+
+test("the advice to use quotes is given only where quotes help", () => {
+  expect(refused("Name\tScope\nTea\tprefix:/a/,/b/")).toContain("in quotes");
+  expect(refused('["prefix:/a/ /b/"]')).not.toContain("in quotes");
 });
 
 test("whole URLs on one line are a prefix each", () => {
