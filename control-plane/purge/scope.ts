@@ -69,10 +69,14 @@ export function whyPattern(url: string, advice?: string): string | undefined {
 const MASKED_PART = new RegExp(`[/?&=]${MASK}(?:[/?&.]|$)`);
 /** Matches a second scheme before the path begins, as a spreadsheet's formula makes it. */
 const SECOND_SCHEME = /^(?:https?:)?\/\/[^/?#\s,;|]*https?:\//i;
+/** Matches `#N/A`, `#REF!` and their like within a URL, where a formula had no value to insert. */
+const FORMULA_ERROR = /(?<![\s,;|])#(?:N\/[A-Z]|[¡¿]?\p{Lu}[\p{Lu}/0]+[!?])(?![\p{L}\d])/u;
 
 /** Why a written URL or prefix can name no page, although it parses; undefined if it can. */
 export function whyNoPage(text: string): string | undefined {
   if (SECOND_SCHEME.test(text)) return "it has its scheme or its site twice: write each once";
+  const [error] = FORMULA_ERROR.exec(text) ?? [];
+  if (error !== undefined) return `${error} is a spreadsheet's error: correct its cell. If it is a fragment, delete it`;
   return MASKED_PART.test(text)
     ? `a part of this URL is masked (${MASK}): write the whole URL. If the character is real, write %E2%80%A6`
     : undefined;

@@ -208,6 +208,12 @@ describe("an item that can name no page refuses its list:", () => {
     [`${H}${H}/a`, "twice"],
     [`prefix:http://${H}/a`, "twice"],
     ["/reset/…", "masked"],
+    [`${H}/products/#N/A`, "#N/A is a spreadsheet's error"],
+    [`prefix:${H}/#N/A`, "spreadsheet's error"],
+    [`${H}/img/#REF!.jpg`, "spreadsheet's error"],
+    ["/a?page=#DIV/0!", "spreadsheet's error"],
+    ["/#NAME?/reviews", "spreadsheet's error"],
+    ["/a/#WERT!", "spreadsheet's error"],
     [`${H}/a?token=…`, "masked"],
     [`tag:a;${H}/tea`, "several items"],
     [`prefix:${H}/ products`, "unclear"],
@@ -220,6 +226,14 @@ describe("an item that can name no page refuses its list:", () => {
 
 test.each([`/go?to=${H}/a`, "/web/2020/https://other.test/a"])("%s has another URL, and is a page", (path) => {
   expect(read(H + path)[0]).toBe(path);
+});
+
+test.each(["#FAQ", "#I/O", "#!/cart", "#/cart?step=2", "#Why?"])("%s is a fragment, and no spreadsheet's error", (end) => {
+  expect(read(`${H}/a${end}`)[0]).toBe("/a");
+});
+
+test("a spreadsheet's error beside a URL does not refuse that URL", () => {
+  expect(read(`${H}/a,#N/A\n${H}/b`)).toEqual(expect.arrayContaining(["/a", "/b"]));
 });
 
 test("a comma in a query belongs to its URL in a prefetch", () => {
