@@ -11,7 +11,12 @@ import { LIMITS } from "../../config/limits.ts";
 export type Bounds = "quoted" | "cell" | "argument" | "line";
 
 /** Where a URL may end before its text does. `xargs` may pass a row such as `URL,123` as one argument. */
-const EARLY_ENDS = { quoted: [/\s/], cell: [/\s/], argument: [/\s/, /(?<=^[^{[]*)[,;|](?=\d)/], line: [/\s/, /,/, /;/, /\|/] };
+const EARLY_ENDS = {
+  quoted: [/\s/],
+  cell: [/\s/],
+  argument: [/\s/, /(?<=^[^{[]*)[,;|](?=\d)/],
+  line: [/\s/, /,/, /;/, /\|/],
+};
 const FURTHER_ITEM = /[,;|](?=https?:\/\/)|(?<![\s,;|])[\s,;|]+(?=\/(?!\/))/i;
 /** The characters of Windows-1252 for the bytes 0x80 to 0x9f. */
 const HIGH_BYTES = "€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ";

@@ -6,7 +6,13 @@ import { isItem } from "./items.ts";
 import type { ListPosition } from "./scopes.ts";
 
 /** A filled cell. `at` is its column, from 0. */
-export type Cell = { readonly at: number; readonly line: number; readonly text: string; readonly isItem: boolean; readonly isQuoted?: boolean };
+export type Cell = {
+  readonly at: number;
+  readonly line: number;
+  readonly text: string;
+  readonly isItem: boolean;
+  readonly isQuoted?: boolean;
+};
 /** `width` counts the empty cells too. A row `isApart` if an empty row is above it. */
 export type Row = ListPosition & { cells: Cell[]; width: number; isApart?: boolean; hasBrokenQuotes?: boolean };
 
