@@ -1,7 +1,7 @@
 // One line as an item: its readings, or the reason why it is none.
 
 import { describe, expect, test } from "vitest";
-import { H, PREFETCH, read, refused } from "./shown.ts";
+import { H, notes, PREFETCH, read, refused } from "./shown.ts";
 
 test.each([
   [`${H}/a`, ["/a"]],
@@ -228,9 +228,12 @@ test.each([`/go?to=${H}/a`, "/web/2020/https://other.test/a"])("%s has another U
   expect(read(H + path)[0]).toBe(path);
 });
 
-test.each(["#FAQ", "#I/O", "#!/cart", "#/cart?step=2", "#Why?"])("%s is a fragment, and no spreadsheet's error", (end) => {
-  expect(read(`${H}/a${end}`)[0]).toBe("/a");
-});
+test.each(["#FAQ", "#I/O", "#!/cart", "#/cart?step=2", "#Why?"])(
+  "%s is a fragment, and no spreadsheet's error",
+  (end) => {
+    expect(read(`${H}/a${end}`)[0]).toBe("/a");
+  },
+);
 
 test("a spreadsheet's error beside a URL does not refuse that URL", () => {
   expect(read(`${H}/a,#N/A\n${H}/b`)).toEqual(expect.arrayContaining(["/a", "/b"]));
@@ -239,4 +242,11 @@ test("a spreadsheet's error beside a URL does not refuse that URL", () => {
 test("a comma in a query belongs to its URL in a prefetch", () => {
   const paths = ["/a?fields=id,name", "/b?auto=format,compress"];
   expect(read(paths.map((path) => H + path).join("\n"), PREFETCH)).toEqual(paths);
+});
+
+test("a list says how many of its items repeat an earlier one", () => {
+  expect(notes("/a\n/b#top\n/c")).toEqual([]);
+  expect(notes("/a\n/b\n/a\n/b#top")).toEqual([
+    'line 3 ("/a"): repeats an earlier item, like 1 more; each counts once',
+  ]);
 });
