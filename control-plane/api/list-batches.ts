@@ -4,6 +4,7 @@
 import { LIMITS } from "../../config/limits.ts";
 import { someOf } from "../../config/runtime/text/wording.ts";
 import { KiB } from "../../config/runtime/units.ts";
+import { siteOf } from "../lists/readings.ts";
 import type { Listed } from "../lists/scopes.ts";
 import { SCOPE_FIELDS } from "../purge/scope.ts";
 
@@ -62,7 +63,10 @@ export const linesOfErrors = (errors: BatchErrors, batch: readonly Listed[]): st
 
 type Refusal = { readonly code?: string | undefined; readonly errors?: BatchErrors | undefined };
 
-/** Sends a batch. If a limited token is refused only longer readings, such as `/news%23top`, those are left out. */
+/**
+ * Sends a batch. If a limited token is refused only longer readings, such as `/news%23top`, each is replaced by its item's
+ * first reading. All other scopes keep their places, so the pointers of a later refusal still fit `batch`.
+ */
 export async function sendAllowed<Result>(
   batch: readonly Listed[],
   send: (batch: readonly Listed[]) => Promise<Result>,
@@ -71,27 +75,46 @@ export async function sendAllowed<Result>(
   const result = await send(batch);
   const { code, errors = [] } = refusalIn(result) ?? {};
   const refused = code === "host-not-allowed" ? errors.map(({ pointer }) => scopeAt(pointer, batch)) : [];
-  if (refused.length === 0 || !refused.every((scope) => scope && isLongerReading(scope, batch))) return result;
-  return sendAllowed(
-    batch.filter((scope) => !refused.includes(scope)),
-    send,
-    refusalIn,
-  );
+  const shorter = new Map(refused.map((scope) => [scope, scope && shorterReading(scope, batch)]));
+  if (refused.length === 0 || [...shorter.values()].includes(undefined)) return result;
+  const allowed = batch.map((scope) => shorter.get(scope) ?? scope);
+  return sendAllowed(allowed, send, refusalIn);
 }
 
-/** Whether a scope only adds to its item's first reading. Any other alternative may be a further page of that line. */
-function isLongerReading(scope: Listed, batch: readonly Listed[]): boolean {
+/** The item's first reading, if `scope` only adds to it. Any other alternative may be a further page of that line. */
+function shorterReading(scope: Listed, batch: readonly Listed[]): Listed | undefined {
   const first = batch.slice(0, batch.indexOf(scope)).findLast(({ isAlternative }) => !isAlternative);
-  return scope.isAlternative === true && first !== undefined && scope.value.startsWith(first.value);
+  return scope.isAlternative && first?.kind === scope.kind && scope.value.startsWith(first.value) ? first : undefined;
+}
+
+/** How many readings of a line `readingsNote` quotes. */
+const QUOTED_READINGS = 4;
+
+/** Says which lines of a list are unclear. Each reading is purged, so the receipt has more scopes than the list has items. */
+export function readingsNote(scopes: readonly Listed[]): string | undefined {
+  const unclear = new Set(scopes.flatMap(({ isAlternative, line }) => (isAlternative && line ? line : [])));
+  const [first] = unclear;
+  if (first === undefined) return undefined;
+  const readings = scopes.flatMap(({ line, value }) => (line === first ? value : [])).slice(0, QUOTED_READINGS);
+  const more = unclear.size > 1 ? `\nThe same holds for ${(unclear.size - 1).toLocaleString("en")} more.` : "";
+  return `The list's line ${first} can be read in several ways, and all are used: ${readings.join("  ")}${more}`;
 }
 
 /** How many sites `sitesNote` names. */
 const NAMED_SITES = 10;
 
-/** Counts the items of each site, if a purge names several. The rarest come first, because they may be mistyped. */
+/**
+ * Counts the items of each site, if a purge names several. The rarest come first, because they may be mistyped. A host
+ * that is named with both schemes is two sites.
+ */
 export function sitesNote(scopes: readonly Listed[]): string | undefined {
-  const named = scopes.filter(({ kind, isAlternative }) => kind !== "tag" && !isAlternative);
-  const sites = [...Map.groupBy(named, ({ value }) => value.split("/")[2] ?? value)];
+  const named = scopes.flatMap(({ kind, isAlternative, value }) => (kind === "tag" || isAlternative ? [] : value));
+  const origins = new Set(named.map(siteOf));
+  const nameOf = (value: string): string => {
+    const host = value.split("/")[2] ?? value;
+    return (origins.has(`http://${host}`) && origins.has(`https://${host}`) && siteOf(value)) || host;
+  };
+  const sites = [...Map.groupBy(named, nameOf)];
   if (sites.length < 2) return undefined;
   const counts = sites.sort(([, a], [, b]) => a.length - b.length).map(([site, own]) => `${site} (${own.length})`);
   return `This purge names ${sites.length} sites: ${someOf(counts.slice(0, NAMED_SITES), sites.length)}.`;

@@ -1,7 +1,7 @@
 // How much a purge has removed, and when that is a warning.
 
 import { expect, test } from "vitest";
-import { emptyPurgeText, purgedCountOf } from "../../../../control-plane/api/observe/purge-effect.ts";
+import { emptyPurgeText, purgedCountOf, uncountedText } from "../../../../control-plane/api/observe/purge-effect.ts";
 
 test.each([
   [[1, 0, 2], 3, undefined],
@@ -25,4 +25,13 @@ test.each([
   expect(text).toContain("Responses on disk are purged too, but not counted.");
   expect(text).not.toMatch(/not cached|nothing was cached/i);
   expect(text).toMatch(ending);
+});
+
+test.each([
+  ["complete", undefined, expect.stringContaining("may have matched nothing")],
+  ["applied", undefined, expect.stringContaining("one purge a second")],
+  ["accepted", undefined, undefined],
+  ["complete", 0, undefined],
+])("a purge that is %s with the count %s says why it has none only if none will come", (state, entries, text) => {
+  expect(uncountedText({ state, regions: [{ region: "weur", state, entries }] })).toEqual(text);
 });
