@@ -112,7 +112,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
   it("shows the error for a URL at its line, and sends nothing", async () => {
     const { page } = watched;
     await page.getByRole("textbox", { name: "URLs" }).fill(`${cdn.cluster.frontDoor}/\n${cdn.cluster.frontDoor}/*.css`);
-    await page.getByRole("button", { name: "Purge 2 URLs" }).click();
+    await page.getByRole("button", { name: "Purge", exact: true }).click();
     await page.locator(".errors").getByText("Line 2:").waitFor();
     expect(watched.complaints).toEqual([]);
   });
