@@ -70,7 +70,7 @@ const MASKED_PART = new RegExp(`[/?&=]${MASK}(?:[/?&.]|$)`);
 /** Matches a second scheme before the path begins, as a spreadsheet's formula makes it. */
 const SECOND_SCHEME = /^(?:https?:)?\/\/[^/?#\s,;|]*https?:\//i;
 /** Matches `#N/A`, `#REF!` and their like within a URL, where a formula had no value to insert. */
-const FORMULA_ERROR = /(?<![\s,;|])#(?:N\/[A-Z]|[¡¿]?\p{Lu}[\p{Lu}/0]+[!?])(?![\p{L}\d])/u;
+const FORMULA_ERROR = /(?<![\s,;|])#(?:N\/[A-Z]|[\xa1\xbf]?\p{Lu}[\p{Lu}/0]+[!?])(?![\p{L}\d])/u;
 
 /** Why a written URL or prefix can name no page, although it parses; undefined if it can. */
 export function whyNoPage(text: string): string | undefined {
