@@ -54,11 +54,12 @@ function scopeAt(pointer: string, batch: readonly Listed[]): Listed | undefined 
   return batch.filter(({ kind }) => SCOPE_FIELDS[kind] === field)[Number(index)];
 }
 
-/** Names the list's line for each of the API's errors about `batch`. */
+/** Quotes the scope of each of the API's errors about `batch`, with its line if it is from a list. */
 export const linesOfErrors = (errors: BatchErrors, batch: readonly Listed[]): string[] =>
   errors.slice(0, LIMITS.problemErrors).flatMap(({ pointer }) => {
     const { line, column, value } = scopeAt(pointer, batch) ?? {};
-    return line ? [`${pointer} is from line ${line}${column ? `, column ${column}` : ""} of the list: ${value}`] : [];
+    const place = line ? ` from line ${line}${column ? `, column ${column}` : ""} of the list:` : "";
+    return value === undefined ? [] : `${pointer} is${place} ${value}`;
   });
 
 type Refusal = { readonly code?: string | undefined; readonly errors?: BatchErrors | undefined };

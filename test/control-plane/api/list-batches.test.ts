@@ -47,3 +47,10 @@ test("a list says which lines give more than one scope", () => {
   const note = readingsNote(scopesOf("https://a.test/1", "https://a.test/2#top", "https://a.test/3#top"));
   expect(note).toMatch(/^The list's line 2 .*2%23top\nThe same holds for 1 more\.$/);
 });
+
+test("a refused argument is quoted, although it has no line", () => {
+  const batch = ["https://a.test/1", "https://b.test/2"].map((value) => ({ kind: "url", value }));
+  expect(linesOfErrors([{ pointer: "/urls/1" }, { pointer: "/reason" }], batch)).toEqual([
+    "/urls/1 is https://b.test/2",
+  ]);
+});

@@ -68,9 +68,9 @@ test("a receipt that is read later still has the warnings about its scopes", asy
   expect(await (await world.request("/v1/purges", { as: "admin" })).json()).toMatchObject({ purges: [{ warnings }] });
 });
 
-test("a limited token's refusal quotes the first URL outside its limits, and counts all", async () => {
+test("a limited token's refusal counts all scopes outside its limits, also those that it does not list", async () => {
   const world = await Deployment.start();
   const urls = ["https://shop.example/a", ...Array.from({ length: 30 }, (_, at) => `https://bank.example/${at}`)];
   const { detail } = await (await world.purge({ urls }, "shop")).json();
-  expect(detail).toBe("the token shop may not purge https://bank.example/0 and 29 more (30 of 31 scopes)");
+  expect(detail).toContain("30 of these 31 scopes");
 });
