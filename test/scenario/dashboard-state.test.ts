@@ -208,6 +208,12 @@ describe.skipIf(executable === undefined)(`the dashboard's state${reason}`, () =
       expect(await page.evaluate("sessionStorage.length")).toBe(0);
     });
 
+    it("without the scope purge is offered no purge form", async () => {
+      await open("Purges", await createToken({ name: "reader", scopes: ["read"] }));
+      await page.getByText("This token cannot purge.").waitFor();
+      expect(await page.locator(".purge form").count()).toBe(0);
+    });
+
     it("with limits is offered no drain, repeats no refused call, and finds its purge behind others'", async () => {
       const token = await createToken({ name: "editor", scopes: ["read", "purge"], hosts: ["news.example"] });
       await call("purges", { urls: ["https://news.example/old"] });

@@ -102,3 +102,18 @@ describe("the list of purges", () => {
     expect(withProgress(complete, purge())).toBe(complete);
   });
 });
+
+describe("a receipt with a warning", () => {
+  const warnings = [{ code: "other-scheme", detail: "http://h/a: visitors use https://" }];
+
+  it("does not promise that no visitor gets an old response", () => {
+    expect(meaningOf(purge({ state: "complete" }))).toContain("No visitor");
+    expect(meaningOf(purge({ state: "complete", warnings }))).not.toContain("No visitor");
+  });
+
+  it("keeps it when the list's shortened receipt updates its progress", () => {
+    const listed = purge({ state: "complete", omittedScopes: { urls: 190, prefixes: 0, tags: 0, hosts: 0 } });
+    const open = { purge: purge({ state: "applied", warnings }) };
+    expect(withProgress(open, listed).purge).toMatchObject({ state: "complete", warnings });
+  });
+});
