@@ -1,7 +1,7 @@
 // One line as an item: its readings, or the reason why it is none.
 
 import { describe, expect, test } from "vitest";
-import { H, PREFETCH, read, refused } from "./shown.ts";
+import { H, notes, PREFETCH, read, refused } from "./shown.ts";
 
 test.each([
   [`${H}/a`, ["/a"]],
@@ -91,8 +91,20 @@ test.each([
   expect(refused(text, { usual, site: H })).toContain("a line of its own");
 });
 
-test("a prefix in quotes may have a comma before a slash", () => {
-  expect(read(`prefix:"${H}/iiif/200,/"`)).toEqual([`prefix ${H}/iiif/200,/`]);
+test.each([
+  `prefix:"${H}/iiif/200,/"`,
+  `{"prefixes": ["${H}/iiif/200,/"]}`,
+  `["prefix:${H}/iiif/200,/"]`,
+  `[{"name": "Tea", "scope": "prefix:${H}/iiif/200,/"}]`,
+  `Name,Scope\nTea,"prefix:${H}/iiif/200,/"`,
+  `Name\tScope\nTea\t"prefix:${H}/iiif/200,/"`,
+])("a prefix in quotes is one item, although it has a comma before a slash: %j", (text) => {
+  expect(read(text)).toEqual([`prefix ${H}/iiif/200,/`]);
+});
+
+test("the advice to use quotes is given only where quotes help", () => {
+  expect(refused("Name\tScope\nTea\tprefix:/a/,/b/")).toContain("in quotes");
+  expect(refused('["prefix:/a/ /b/"]')).not.toContain("in quotes");
 });
 
 test("whole URLs on one line are a prefix each", () => {
@@ -123,6 +135,22 @@ describe("a prefetch", () => {
   ])("refuses %j", (text, why) => {
     expect(refused(text, PREFETCH)).toContain(why);
   });
+
+  test.each(["/caf%c3%a9/", "/%7Eana", "/fonts?family=Tea|Cup", "/a?f={b}", "/a[1]"])(
+    "requests %s as the site links it",
+    (path) => expect([read(H + path, PREFETCH), read(path, PREFETCH)]).toEqual([[path], [path]]),
+  );
+
+  test("requests both spellings of a page, which one purge covers", () => {
+    const list = `${H}/caf%c3%a9\n${H}/caf%C3%A9`;
+    expect(read(list, PREFETCH)).toEqual(["/caf%c3%a9", "/caf%C3%A9"]);
+    expect(read(list)).toEqual(["/caf%C3%A9"]);
+  });
+
+  test.each([`${H}/café`, `${H.toUpperCase()}/café#cups`, `${H}/"caf\\303\\251"`])(
+    "escapes %s as a browser does",
+    (text) => expect(read(text, PREFETCH)).toEqual(["/caf%C3%A9"]),
+  );
 
   test("takes whole lines if the list cannot be a table", () => {
     const paths = ["/about", "/film/tea,12345", "/iiif/200,/0/a.jpg"];
@@ -180,6 +208,12 @@ describe("an item that can name no page refuses its list:", () => {
     [`${H}${H}/a`, "twice"],
     [`prefix:http://${H}/a`, "twice"],
     ["/reset/…", "masked"],
+    [`${H}/products/#N/A`, "#N/A is a spreadsheet's error"],
+    [`prefix:${H}/#N/A`, "spreadsheet's error"],
+    [`${H}/img/#REF!.jpg`, "spreadsheet's error"],
+    ["/a?page=#DIV/0!", "spreadsheet's error"],
+    ["/#NAME?/reviews", "spreadsheet's error"],
+    ["/a/#WERT!", "spreadsheet's error"],
     [`${H}/a?token=…`, "masked"],
     [`tag:a;${H}/tea`, "several items"],
     [`prefix:${H}/ products`, "unclear"],
@@ -194,7 +228,25 @@ test.each([`/go?to=${H}/a`, "/web/2020/https://other.test/a"])("%s has another U
   expect(read(H + path)[0]).toBe(path);
 });
 
+test.each(["#FAQ", "#I/O", "#!/cart", "#/cart?step=2", "#Why?"])(
+  "%s is a fragment, and no spreadsheet's error",
+  (end) => {
+    expect(read(`${H}/a${end}`)[0]).toBe("/a");
+  },
+);
+
+test("a spreadsheet's error beside a URL does not refuse that URL", () => {
+  expect(read(`${H}/a,#N/A\n${H}/b`)).toEqual(expect.arrayContaining(["/a", "/b"]));
+});
+
 test("a comma in a query belongs to its URL in a prefetch", () => {
   const paths = ["/a?fields=id,name", "/b?auto=format,compress"];
   expect(read(paths.map((path) => H + path).join("\n"), PREFETCH)).toEqual(paths);
+});
+
+test("a list says how many of its items repeat an earlier one", () => {
+  expect(notes("/a\n/b#top\n/c")).toEqual([]);
+  expect(notes("/a\n/b\n/a\n/b#top")).toEqual([
+    'line 3 ("/a"): repeats an earlier item, like 1 more; each counts once',
+  ]);
 });
