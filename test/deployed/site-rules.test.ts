@@ -69,6 +69,38 @@ describe("a route that matches a query", () => {
     expect((await site.get("/?s=tea")).text).toBe("new");
   });
 
+  describe("beside a guard that holds by a final slash", () => {
+    const actions = { access: { allow: { addresses: ["192.0.2.0/24"] } } };
+    const guarded = { ...ALL, name: "guarded", match: { paths: ["/shop/*"] }, actions };
+    const filtered = (paths, more = {}) => ({
+      ...ALL,
+      name: "filtered",
+      match: { paths, when: { query: { s: ["*"] } } },
+      ...more,
+    });
+    const home = { ...ALL, name: "home", match: { paths: ["/shop"] } };
+
+    test.for([
+      ["opens no closed page by naming its path", [guarded, filtered(["/shop"]), ALL], 403],
+      [
+        "opens no closed page by taking the guard's place",
+        [filtered(["/shop/*"], { origin: "search", actions }), guarded, ALL],
+        403,
+      ],
+      ["closes no page that has its own open route", [guarded, filtered(["/shop"]), home, ALL], 200],
+    ])("%s", async ([, routes, status]) => {
+      const origins = {
+        site: { url: "https://origin.test", place: "enam" },
+        search: { url: "https://search.test", place: "enam" },
+      };
+      const site = await WholeSite.start({ world: "one", config: { origins, routes } });
+      for (const path of ["/shop", "/shop?s=tea"]) {
+        expect((await site.get(path)).status, path).toBe(status);
+        expect((await site.get(path, from("192.0.2.7"))).status, path).toBe(200);
+      }
+    });
+  });
+
   test("is found by explain and by a prefetch, also with forward: all", async () => {
     const site = await siteWith(chosen({ v: ["2"] }, { forward: "all" }));
     const url = `${SITE_URL}/tea?v=2`;
