@@ -29,6 +29,13 @@ describe("a route that matches a query", () => {
     expect(errorsOf([byQuery({ action: ["raw"] }, own), later])).toContain("a query cannot decide who gets in");
   });
 
+  test("is refused if it names a later route's guarded paths in another case, until it comes after that route", () => {
+    const search = { match: { paths: ["/Admin/*"], when: { query: { s: ["*"] } } } };
+    const guarded = { match: { paths: ["/admin/*"] }, ...PASSWORD };
+    expect(errorsOf([search, guarded, {}])).toContain("differs from the route r1 in password; move it after");
+    expect(errorsOf([guarded, search, {}])).toBe("");
+  });
+
   test("may repeat the next route's guard, and add a rate limit", () => {
     const own = { actions: { ...PASSWORD.actions, ...LIMITED } };
     expect(errorsOf([byQuery({ action: ["raw"] }, own), PASSWORD])).toBe("");
