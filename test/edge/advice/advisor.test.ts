@@ -55,6 +55,30 @@ describe("a lifetime", () => {
     expect(printed(probed({ "/": {} }, { isPurged: true }))).toContain("The site's purges renew them");
   });
 
+  test("quotes each header only for the pages that have sent it", () => {
+    const expired = { expires: new Date(0).toUTCString() };
+    const advice = probed({ "/expires": expired, "/nottl": {}, "/plain": {}, "/zero": control("max-age=0") });
+    expect(advice).toHaveLength(1);
+    expect(advice[0].finding.split("; ")).toEqual([
+      "for /expires, the origin sends Expires: Thu, 01 Jan 1970 00:00:00 GMT",
+      "for /nottl, /plain, the origin sends no TTL",
+      "for /zero, the origin sends Cache-Control: max-age=0.",
+    ]);
+  });
+
+  test("quotes three of many different headers, and first that of the page in question", async () => {
+    const expiresOf = (year) => new Date(`${year}-01-01`).toUTCString();
+    const cdn = new TwoTiers([ALL], ({ path }) => ({ headers: { ...HTML, expires: expiresOf(path.slice(1)) } }));
+    for (let count = 0; count < 25; count++) await cdn.get(`/${1960 + (count % 5)}`, OPENING);
+    for (const year of [1960, 1964]) {
+      const findings = adviceOn(cdn, { about: `http://site.test/${year}` })
+        .at(-1)
+        .finding.split("; ");
+      expect(findings).toHaveLength(3);
+      expect(findings[0]).toBe(`for /${year}, the origin sends Expires: ${expiresOf(year)}`);
+    }
+  });
+
   test("for pages is the same for curl as for a browser", () => {
     expect(probed({ "/": {} }, { request: { accept: "*/*" } })[0].steps).toEqual(probed({ "/": {} })[0].steps);
   });
