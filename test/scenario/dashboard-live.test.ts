@@ -77,7 +77,7 @@ describe.skipIf(executable === undefined)(`the dashboard of a running cluster${r
     await page.getByRole("link", { name: "/products/1" }).click();
     await page.getByLabel("Visitor in").fill("JP");
     await page.keyboard.press("Enter");
-    await page.getByText("apac serves this visitor").waitFor();
+    await page.getByText("apac serves a visitor in JP").waitFor();
     await row("apac").getByText("fresh for another").waitFor();
     await page.getByRole("button", { name: "Close" }).click();
     await page.getByRole("dialog").waitFor({ state: "hidden" });

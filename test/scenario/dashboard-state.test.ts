@@ -123,12 +123,12 @@ describe.skipIf(executable === undefined)(`the dashboard's state${reason}`, () =
     it("shows the visitor whose result it shows after Back, and renews an open dialog", async () => {
       await open("Site");
       await page.evaluate(`location.hash = "#site?url=${cdn.cluster.frontDoor}/products/2&from=DE"`);
-      await page.getByText("weur serves this visitor.").waitFor();
+      await page.getByText("weur serves a visitor in DE.").waitFor();
       await page.getByLabel("Visitor in").fill("Japan");
       await page.keyboard.press("Enter");
-      await page.getByText("apac serves this visitor.").waitFor();
+      await page.getByText("apac serves a visitor in JP.").waitFor();
       await page.goBack();
-      await page.getByText("weur serves this visitor.").waitFor();
+      await page.getByText("weur serves a visitor in DE.").waitFor();
       expect(await page.getByLabel("Visitor in").inputValue()).toBe("DE");
       const cached = page.getByRole("dialog").getByText(/^Cached in /);
       await expect.poll(() => cdn.visit("/products/2", "DE").then(() => cached.isVisible()), SOON).toBe(true);

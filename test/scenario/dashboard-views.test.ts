@@ -89,7 +89,7 @@ describe.skipIf(executable === undefined)(`the dashboard's views${reason}`, () =
   async function openUrl(): Promise<void> {
     await show("site");
     await page.getByRole("link", { name: "/img/7.jpg" }).click();
-    await page.getByText("apac serves this visitor").waitFor();
+    await page.getByText("apac serves a visitor in JP").waitFor();
   }
 
   async function openReceipt(): Promise<void> {

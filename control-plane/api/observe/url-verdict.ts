@@ -54,6 +54,19 @@ export function purgedAs({ purges }: Pick<StoredVariant, "purges">): "purged" | 
   return later.every(({ soft }) => soft) ? "soft-purged" : "purged";
 }
 
+/** Whether the caller has named a known place. Otherwise an explanation assumes that of the control API's region. */
+export const hasPlace = ({ client }: ApiExplanation): boolean => client.source !== "region";
+
+/** The place of an explanation's visitor, such as `in JP`. */
+export function placeOfVisitor(explanation: ApiExplanation): string {
+  const { country, coordinates } = explanation.client;
+  if (country !== undefined) return `in ${country}`;
+  return hasPlace(explanation) ? `at ${coordinates.latitude},${coordinates.longitude}` : "in an unknown place";
+}
+
+/** The client that `NAVIGATION_LINES` stand for. Other clients may get another variant of the response. */
+export const ASSUMED_BROWSER = "a browser without cookies that, unlike plain curl, sends Accept-Encoding";
+
 /** Says in one sentence whether a URL is cached. `formatSeconds` formats a duration. */
 export function urlVerdictOf(explanation: ApiExplanation, formatSeconds: (seconds: number) => string): UrlVerdict {
   const verdict = verdictForClient(explanation, formatSeconds);

@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { EXAMPLES } from "../../../control-plane/api/examples.ts";
 import { explanationSchema } from "../../../control-plane/api/observe/explanation.ts";
-import { dialogVerdictOf } from "../../../control-plane/dashboard/dialog-verdict.ts";
+import { dialogVerdictOf, visitorTextOf } from "../../../control-plane/dashboard/dialog-verdict.ts";
 import type { PageExplanation } from "../../../control-plane/dashboard/model.ts";
 
 /** The explanation of a URL that only `holder` has cached, for a visitor whom apac serves. */
@@ -21,6 +21,23 @@ it("is green only if the visitor's own region has the very URL", () => {
   expect(dialogVerdictOf(cachedIn("apac"), "https://a/1?", String).tone).toBe("unknown");
   expect(dialogVerdictOf(cachedIn("weur"), "https://a/1", String)).toMatchObject({
     tone: "warn",
-    sentence: expect.stringContaining("this visitor's region, apac, has no hit"),
+    sentence: expect.stringContaining("But apac, which serves a visitor in JP, has no hit"),
   });
+});
+
+const coordinates = { latitude: 35.68, longitude: 139.69 };
+
+it("warns of no region if the visitor's place is unknown, and says which one it assumes", () => {
+  const found = { ...cachedIn("weur"), client: { coordinates, source: "region" } };
+  expect(dialogVerdictOf(found, "https://a/1", String)).toEqual({
+    tone: "good",
+    sentence: expect.stringMatching(/^Cached in weur: fresh for another \d+\.$/),
+  });
+  expect(visitorTextOf(found)).toContain("The visitor's place is unknown, so apac is assumed.");
+});
+
+it("names the browser that it assumes, and a place without a country by its coordinates", () => {
+  expect(visitorTextOf({ ...cachedIn("weur"), client: { coordinates, source: "meridian-from" } })).toBe(
+    "This is for a browser without cookies that, unlike plain curl, sends Accept-Encoding. apac serves a visitor at 35.68,139.69.",
+  );
 });
