@@ -1,6 +1,7 @@
 // What the first screen and `logs` say while clients wait for an origin, with the deployed script on virtual time.
 
 import { describe, expect, test } from "vitest";
+import { coldPath } from "../../config/runtime/url/cold-path.ts";
 import { reduce, SIGNED_OUT } from "../../control-plane/dashboard/state.ts";
 import { verdictOf } from "../../control-plane/dashboard/verdict.ts";
 import { fetchHeaders, navigationHeaders } from "../fixtures/browser-headers.ts";
@@ -8,6 +9,7 @@ import { hang, oneRoute, page, WholeSite } from "./whole-site.node.ts";
 
 const CURL = { "user-agent": "curl/8.5.0", accept: "*/*" };
 const PRIVATE = { "cache-control": "private" };
+const PRIVATE_JSON = { ...PRIVATE, "content-type": "application/json" };
 const BYPASS = { mode: "bypass" };
 
 const slow = (millis) => (_, site) => site.wait(millis).then(() => page("<!doctype html>", PRIVATE));
@@ -58,6 +60,7 @@ describe("the first screen", () => {
     ["calls without a body hang", { respond: hang, headers: CURL, method: "DELETE" }, "12 clients gave up."],
     ["pages are slow from the start", { respond: slow(5_000), route: BYPASS }, "site.test/tea/0 (4)"],
     ["an uncached body stalls", { respond: stalling(PRIVATE), route: BYPASS }, "12 clients gave up."],
+    ["JSON without a length stalls", { respond: stalling(PRIVATE_JSON), headers: CURL, route: BYPASS }, "12 clients"],
     ["a cacheable body stalls", { respond: stalling(), pathOf: (index) => `/${index}` }, "12 clients gave up."],
   ])("warns within a minute if %s, and recovers", async (_, story, said) => {
     const site = await visited(story);
@@ -75,7 +78,7 @@ describe("the first screen", () => {
     ["cancelled pictures", { respond: hang, pathOf: (index) => `/${index}.png` }],
     ["event streams", { respond: stalling({ "content-type": "text/event-stream" }), headers: CURL, route: BYPASS }],
     ["downloads", { respond: stalling({ ...PRIVATE, "content-length": "2000000" }), route: BYPASS }],
-    ["data without a length", { respond: stalling({ ...PRIVATE, "content-type": "application/json" }), route: BYPASS }],
+    ["files without a length", { respond: stalling({ ...PRIVATE, "content-type": "text/csv" }), route: BYPASS }],
     ["uploads", { respond: hang, method: "POST", headers: { "content-length": "70000" }, body: "a".repeat(70_000) }],
     ["a route with expectWaits", { ...polls, route: { ...BYPASS, expectWaits: true } }],
   ])("counts no wait for %s", async (_, story) => {
@@ -84,9 +87,24 @@ describe("the first screen", () => {
   });
 
   test("states one URL's long polls without a warning, and names their setting", async () => {
-    const screen = await screenOf(await visited({ ...polls, pathOf: (index) => `/poll?after=${index}` }));
-    expect(screen).toMatchObject({ tone: "unknown", sentence: "Some requests wait for the origin site" });
+    const pathOf = (index) => (index % 3 === 0 ? "/poll" : `/poll?after=${index}`);
+    const screen = await screenOf(await visited({ ...polls, pathOf }));
+    expect(screen).toMatchObject({ tone: "unknown", sentence: "Most requests wait for the origin site" });
     expect(screen.action).toContain("expectWaits");
+  });
+
+  test("first advises to check the origin if curl waits for one URL", async () => {
+    const screen = await screenOf(await visited({ respond: hang, headers: CURL, pathOf: () => "/tea" }));
+    expect(screen.action).toMatch(/^Check whether the origin "site" hangs/);
+  });
+
+  test.each([
+    [coldPath("/", ""), "/?meridian-probe=…"],
+    ["/?", "/?…"],
+    ["/?flag&page=", "/?…"],
+  ])("names the waits for %sN as %s, and not as the home page", async (start, named) => {
+    const site = await visited({ respond: hang, headers: CURL, pathOf: (index) => start + index });
+    expect((await screenOf(site)).detail).toContain(`Most awaited: https://www.site.test${named} (12).`);
   });
 
   test("says how many requests had no wait", async () => {
@@ -97,7 +115,7 @@ describe("the first screen", () => {
   test("masks a secret in an awaited URL", async () => {
     const site = await visited({ respond: hang, pathOf: () => "/reset/9f8e7d6c5b4a39281706f5e4d3c2b1a0?mail=ann" });
     const [{ urls }] = (await read(site, "stats")).originWaits;
-    expect(urls).toEqual([{ url: "https://www.site.test/reset/…", requests: 12, isPage: true }]);
+    expect(urls).toEqual([{ url: "https://www.site.test/reset/…?mail=…", requests: 12, isPage: true }]);
   });
 });
 

@@ -48,7 +48,7 @@ export function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
         severity: "warn",
         title: `Requests are waiting for the origin ${finding.origin}`,
         detail: waitsText(finding),
-        action: `Check whether the origin "${finding.origin}" hangs or is overloaded. ${EXPECT_WAITS}`,
+        action: waitAdvice(finding),
       };
     case "unserved":
       return {
@@ -124,7 +124,7 @@ export function alertOf(finding: HealthFinding, now: EpochMillis): Alert {
         severity: "warn",
         title: `The origin ${finding.origin} failed ${inLargestUnit(Math.floor(finding.secondsAgo))} ago`,
         detail: `No request from ${finding.regions.join(", ")} has failed or succeeded there since, so it may have recovered.`,
-        action: `Check that the origin "${finding.origin}" responds. It gets no requests while visitors get hits.`,
+        action: `Open an uncached URL to find out whether the origin "${finding.origin}" responds. It gets no requests while visitors get hits.`,
       };
     case "errors": {
       const { origin, regions } = finding;
@@ -189,9 +189,9 @@ function waitsText({ origin, requests, waited, gaveUp, minSeconds, maxSeconds, u
   ].join(" ");
 }
 
-/** The remedy for waits that are meant to be long. */
-export const EXPECT_WAITS =
-  "If these URLs are meant to take long, like long polls, give their route `expectWaits: true`.";
+/** What to do about waits. A hang looks like long polls, so the origin is checked before the waits are hidden. */
+export const waitAdvice = ({ origin }: OriginWaits): string =>
+  `Check whether the origin "${origin}" hangs or is overloaded. If these URLs are meant to take long, like long polls, give their route \`expectWaits: true\`.`;
 
 const heldText = (who: string, { requests, waitMillis }: HeldOrigin["visitors"]): string[] =>
   requests === 0 ? [] : [`${formatPlural(requests, "request")} of ${who} waited ${(waitMillis / 1_000).toFixed(1)} s`];
