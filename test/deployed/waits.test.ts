@@ -96,6 +96,7 @@ describe("the first screen", () => {
   test("first advises to check the origin if curl waits for one URL", async () => {
     const screen = await screenOf(await visited({ respond: hang, headers: CURL, pathOf: () => "/tea" }));
     expect(screen.action).toMatch(/^Check whether the origin "site" hangs/);
+    expect(screen.detail).not.toContain("no origin is down");
   });
 
   test.each([

@@ -46,6 +46,15 @@ it("leads with the most urgent alert, since when and what to do, and lists the o
   expect(found.others.map(({ title }) => title)).toEqual(["The link weur → me is cut"]);
 });
 
+it("advises checking an origin whose requests all wait, even below another alert", () => {
+  const urls = [{ url: "https://shop.example/api/stock", requests: 28, isPage: false }];
+  const originWaits = [{ origin: "shop", requests: 28, waited: 28, gaveUp: 25, minSeconds: 3, maxSeconds: 3, urls }];
+  const regions = [region("weur"), region("me"), region("apac", { status: "unreachable" })];
+  const found = verdictOf(state(regions, { sample: { ...sampleOf(60_000, {}), originWaits } }), "");
+  expect(found.sentence).toBe("apac does not respond");
+  expect(found.detail).toContain('Check whether the origin "shop" hangs');
+});
+
 it("says so if the control API is silent, since the state is then old", () => {
   const problem = { status: 0, title: "No response", errors: [] };
   const connection = { kind: "lost", since: epochMillis(50_000), problem } as const;
