@@ -113,6 +113,11 @@ describe("a runtime that did not start", () => {
   ])("for another reason reports its output: %s", (written, words) => {
     expect(whyNotStarted(written, "/m")).toBe(words);
   });
+
+  test("without any output is not quoted with Miniflare's words", () => {
+    const written = "The Workers runtime failed to start. There is likely additional logging output above.";
+    expect(whyNotStarted(written, "/m")).toBe("its runtime exited at once");
+  });
 });
 
 describe("a breaker that changes", () => {
