@@ -165,7 +165,9 @@ function corsDifference(observed: ObservedUrl): CheckResult | undefined {
   // Only the second visitor's responses are compared, because only that visitor sends `Origin`.
   const change = changeOf({ ...observed, through: [[], observed.through[1]] }, aspect);
   const setting = `${variantAdvice(observed, "Origin")}; or set actions.cors`;
-  const advice = isOutdated(observed, aspect) ? OUTDATED_ADVICE : setting;
+  // An origin that chooses the header by `Origin` may have sent the cached value to a third site.
+  const isSameForAll = stableValue(observed.direct.flat(), aspect) !== undefined;
+  const advice = isSameForAll && isOutdated(observed, aspect) ? OUTDATED_ADVICE : setting;
   return change && problem("site CORS", `Access-Control-Allow-Origin ${change.text}`, advice);
 }
 

@@ -104,13 +104,17 @@ export function isBlamed(observed: ObservedUrl, visitor: 0 | 1): boolean {
 const contentOf: Aspect = (response) =>
   `${outlineOf(response)} ${response.headers["access-control-allow-origin"]} ${response.body}`;
 
+/** Whether the cache had nothing for this request's URL. A response that it stores afterwards is current. */
+const foundNothing = (response: SeenResponse | undefined): boolean =>
+  response !== undefined && /;fwd=uri-miss\b/.test(cacheStatusOf(response)[0] ?? "");
+
 /**
  * Whether a guest's miss is due to an outdated cached response. The origin then responds alike with and without the
- * guest's cookies and `Origin`, and the cached response is none that the origin still sends.
+ * guest's cookies and `Origin`. The cached response is from before the doctor ran, and none that the origin still sends.
  */
 export function isDueToStaleness({ direct, through, varied, bare = [] }: ObservedUrl, visitor: 0 | 1): boolean {
   const without = bare.find((one) => one.visitor === visitor);
-  if (without === undefined) return false;
+  if (without === undefined || foundNothing(through[0][0])) return false;
   const cached = without.through;
   // A page that prints the address of fills differs from every visitor's, however new it is.
   if (missCauseOf(cached) !== undefined || cached.body.includes(STRANGER_ADDRESS)) return false;

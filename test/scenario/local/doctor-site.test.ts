@@ -94,6 +94,10 @@ const PAGES: Record<string, (headers: IncomingHttpHeaders) => Page> = {
   }),
   retired: () => ({ status: release === 1 ? 200 : 410 }),
   partners: ({ origin }) => ({ headers: { "content-type": "text/javascript" }, body: `${origin} ${release}` }),
+  negotiated: (headers) => ({
+    headers: { "content-type": "text/javascript" },
+    body: `${headers["accept-language"]} ${headers.accept}`,
+  }),
   basket: (headers) => ({ body: `${guestOf(headers) ? "Back" : "New"} ${release}` }),
   canonical: ({ host }) => ({ body: `<link rel="canonical" href="http://${host}/canonical">` }),
   blog: () => ({ body: '<link rel="alternate" type="application/atom+xml" href="feed">' }),
@@ -371,6 +375,20 @@ test.each([
   expect(found).not.toMatch(/depends on|variantHeaders|bypassCookies|Vary|actions\.cors/);
   await cdn.api("/v1/purges", { urls: [cdn.cluster.frontDoor + page], wait: "complete" });
   expect(await findings(start)).toBe("");
+});
+
+test("a response that differs right after the advised purge is not called outdated again", async () => {
+  expect(await afterRelease("/negotiated")).toContain("outdated");
+  await cdn.api("/v1/purges", { urls: [`${cdn.cluster.frontDoor}/negotiated`], wait: "complete" });
+  const found = await findings("/negotiated");
+  expect(found).toMatch(/^warning site cache: .*variantHeaders: \["Accept-Language", "Accept"/m);
+  expect(found).not.toContain("outdated");
+});
+
+test("a cached permission for a third site is not called outdated if the origin reflects Origin", async () => {
+  const headers = { origin: "https://partner.example" };
+  for (let n = 0; n < 3; n += 1) await (await fetch(`${cdn.cluster.frontDoor}/trusting/data`, { headers })).text();
+  expect(await findings("/trusting/data")).toMatch(/site CORS: .*partner\.example.*variantHeaders: \["Origin"\]/);
 });
 
 test("a login is not blamed for an outdated page that the origin sends to everybody alike", async () => {
