@@ -55,6 +55,16 @@ describe("RFC 9213 section 2.2: the target list", () => {
   });
 });
 
+test.each([
+  ["max-age=600; private", "private"],
+  ["no-store no-cache", "no-store"],
+  ["Private, Max-Age=600", "private"],
+  ["max-age=600, private=?0", "stored"],
+  ['max-age=600, scope="private"', "stored"],
+])("CDN-Cache-Control: %s gives %s, whatever Cache-Control allows", (value, refusal) => {
+  expect(refusalOf({ "cdn-cache-control": value, "cache-control": "max-age=3600" })).toBe(refusal);
+});
+
 describe("Cloudflare-CDN-Cache-Control, by default", () => {
   test("keeps a response out of the cache that browsers may store", () => {
     expect(refusalOf({ "cloudflare-cdn-cache-control": "no-store", "cache-control": "max-age=3600" })).toBe("no-store");
