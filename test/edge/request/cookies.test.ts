@@ -12,6 +12,8 @@ test.each([
   ["session", "__Secure-authjs.session-token.0 sb-abc-auth-token accessToken .AspNetCore.Cookies CF_Authorization"],
   ["session", "wordpress_logged_in_0a1b comment_author_0a1b __prerender_bypass __next_preview_data"],
   ["ignored", "_ga _ga_K7Q2 _fbp _hjSession_1 _uetsid __stripe_sid sbjs_session intercom-session-a __cf_bm AWSALB"],
+  ["session", "_hjelp_session _ga_tech_session _uetersen_session _tt_session _sp_shop_session"],
+  ["ignored", "_parsely_session _hjSessionUser_1 _tt_sessionId rl_session"],
   ["ignored", "OptanonConsent euconsent-v2 didomi_token"],
   ["unknown", "viewed_cookie_policy cookielawinfo-checkbox-necessary borlabs-cookie usprivacy klaro FCCDCF"],
   ["unknown", "CookieConsent cookieyes-consent cookieconsent_status cmplz_marketing axeptio_authorized_vendors"],
