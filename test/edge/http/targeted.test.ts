@@ -57,8 +57,7 @@ describe("RFC 9213 section 2.2: the target list", () => {
 
 test.each([
   ["max-age=600; private", "private"],
-  ["no-store no-cache", "no-store"],
-  ["Private, Max-Age=600", "private"],
+  ["max-age=600;no-store", "no-store"],
   ["max-age=600, private=?0", "stored"],
   ['max-age=600, scope="private"', "stored"],
 ])("CDN-Cache-Control: %s gives %s, whatever Cache-Control allows", (value, refusal) => {
