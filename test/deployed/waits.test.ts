@@ -93,6 +93,11 @@ describe("the first screen", () => {
     expect(screen.action).toContain("expectWaits");
   });
 
+  test("does not warn of one path's long polls whose queries begin with many names", async () => {
+    const site = await visited({ ...polls, pathOf: (index) => `/poll?room${index}=1` });
+    expect((await read(site, "stats")).awaitedOrigins).toBeUndefined();
+  });
+
   test("first advises to check the origin if curl waits for one URL", async () => {
     const screen = await screenOf(await visited({ respond: hang, headers: CURL, pathOf: () => "/tea" }));
     expect(screen.action).toMatch(/^Check whether the origin "site" hangs/);
@@ -100,7 +105,7 @@ describe("the first screen", () => {
   });
 
   test.each([
-    [coldPath("/", ""), "/?meridian-probe=…"],
+    [coldPath("/", ""), "/?…"],
     ["/?", "/?…"],
     ["/?flag&page=", "/?…"],
   ])("names the waits for %sN as %s, and not as the home page", async (start, named) => {
@@ -113,10 +118,17 @@ describe("the first screen", () => {
     expect(screen).toMatchObject({ sentence: "Your site is up", detail: expect.stringContaining("0 of 12 requests") });
   });
 
+  test("shows no secret that stands in place of a parameter's name", async () => {
+    const queries = ["YWxpY2U=", "YWxpY2U=&page=2", "YW5uYQ=="];
+    const site = await visited({ respond: hang, pathOf: (index) => `/invite?${queries[index % 3]}` });
+    const [{ urls }] = (await read(site, "stats")).originWaits;
+    expect(urls).toEqual([{ url: "https://www.site.test/invite?…", requests: 12, isPage: true }]);
+  });
+
   test("masks a secret in an awaited URL", async () => {
     const site = await visited({ respond: hang, pathOf: () => "/reset/9f8e7d6c5b4a39281706f5e4d3c2b1a0?mail=ann" });
     const [{ urls }] = (await read(site, "stats")).originWaits;
-    expect(urls).toEqual([{ url: "https://www.site.test/reset/…?mail=…", requests: 12, isPage: true }]);
+    expect(urls).toEqual([{ url: "https://www.site.test/reset/…?…", requests: 12, isPage: true }]);
   });
 });
 
