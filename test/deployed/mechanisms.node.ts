@@ -365,15 +365,16 @@ export const MECHANISMS: readonly Mechanism[] = [
   {
     name: "room beside pages that hang",
     mutant: "hanging-pages-count",
-    situation: "25 pages hang, and a visitor opens another one ten seconds later",
-    counts: "that visitor's wait",
+    situation: "25 pages of a crawler hang, and it requests another one ten seconds later",
+    counts: "the wait for that page",
     atMost: 500,
     async play(script) {
       const site = await SlowSite.start(script, {
         pageAt: (path) => (path.startsWith("/report") ? { takes: 15_000 } : {}),
       });
-      for (let one = 0; one < 25; one += 1) void site.visit(`/report-${one}`);
-      return longestWait(await visits(site, 1, () => site.visit("/news", { after: 10_000 })));
+      const headers = { "user-agent": "ExampleBot/1.0" };
+      for (let one = 0; one < 25; one += 1) void site.visit(`/report-${one}`, { headers });
+      return longestWait(await visits(site, 1, () => site.visit("/news", { after: 10_000, headers })));
     },
   },
   {
