@@ -39,3 +39,23 @@ test("an origin that closes all connections opens its breaker within a minute, a
   await site.pass(20_000);
   expect(await site.text("/metrics")).toMatch(/^meridian_origin_breaker_transitions_total\S*to="open"\S* [1-9]/m);
 });
+
+test.each([429, 503])(
+  "visitors of a stale page wait for only one slow response after its fill got %i",
+  async (status) => {
+    let phase: "quick" | "refusing" | "slow" = "quick";
+    const respond = async (_: Request, site: WholeSite): Promise<Response> => {
+      if (phase === "refusing") return page("busy", { "cache-control": "no-store" }, status);
+      if (phase === "slow") await site.wait(8_000);
+      return page("tea", { "cache-control": "max-age=10" });
+    };
+    const site = await WholeSite.start({ world: "one", respond });
+    await site.steadily(8, 2_000, () => site.visit("/tea"));
+    await site.pass(8_000);
+    phase = "refusing";
+    expect((await site.get("/tea")).text).toBe("tea");
+    phase = "slow";
+    const visits = await site.steadily(3, 1_000, () => site.visit("/tea"));
+    expect(Math.max(...visits.map(({ took }) => took))).toBeLessThan(9_000);
+  },
+);
