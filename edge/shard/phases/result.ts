@@ -62,7 +62,7 @@ function handleStored(state: RequestState, phase: Arrived, result: StoredResult)
     const isOutdated = reuseCheck.isOutdated(shardRequest, result);
     // A purge of `product-7` may have arrived during the fetch. Only the response shows that it has this tag, so this
     // is the first chance to keep further requests from joining the flight.
-    // mutant: joins-what-is-spent, with reuseCheck.entryVerdict(result.entry) === "hard"
+    // mutant: joins-what-is-spent, with isOutdated && result.response.meta?.overtaken === undefined
     if (isOutdated) flight.invalidated = true;
     if (!isOutdated) return retry(state, phase, result.vary);
     if (!reuseCheck.mayTakeOutdated(shardRequest, result, round.overtaken))

@@ -99,7 +99,10 @@ it.each(["0", "257", "0,0", "1,101"])("region shards weur %s is bad usage, and s
 
 it("an argument that the API refuses is bad usage", async () => {
   const reply = problemReply("invalid-body", "no route has it", [{ pointer: "/urls/0", detail: "no route has it" }]);
-  expect(await run(["prefetch", "https://h/a"], () => reply)).toMatchObject({ exit: 2, err: "error: no route has it" });
+  expect(await run(["prefetch", "https://h/a"], () => reply)).toMatchObject({
+    exit: 2,
+    err: "error: no route has it\n/urls/0 is https://h/a",
+  });
 });
 
 it.each([
