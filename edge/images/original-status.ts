@@ -41,10 +41,10 @@ export function statusOf(entry: "fresh" | "stale" | "none", { fills, markers: hi
 
 /** How the shield gets an original. */
 export type Approach =
-  /** By a fill, whose response must agree with what visitors got. */
-  | "compared-fill"
-  /** By a fill, although this shield has no visitor's response to compare it with. */
-  | "uncompared-fill"
+  /** By an ordinary fill, which the rules of sharing check like any other. */
+  | "fill"
+  /** By a fill that no scout has preceded here. Only status 200 is accepted, because it may be refused as a hotlink. */
+  | "fill-if-200"
   /** Not at all: each visitor gets the original from the origin. */
   | "private"
   /** Not yet. */
@@ -57,13 +57,17 @@ export function approachTo(status: OriginalStatus, context: RequestContext, rout
   // With `sameForAll`, the edge names no such response, and the owner has said that any fill will do.
   const needsNoScout = route.sameForAll === true && expected === undefined;
   // Another visitor's scout is not enough. It may have fetched a captcha, which only its own region would notice.
-  const followsOwnScout = status === "scouted" && context.original !== undefined;
-  if (needsNoScout || followsOwnScout || status === "shared") return "compared-fill";
+  const hasSentScout = context.original !== undefined;
+  const followsOwnScout = status === "scouted" && hasSentScout;
+  if (needsNoScout || followsOwnScout || status === "shared") return "fill";
 
   // This shield may have forgotten an original that the region still shares, or has a rendition of.
+  // The edge names a type only if it has seen a rendition.
   const regionHasRendition = expected?.status === 200 && expected.type !== undefined;
-  const isForgotten = status === "unknown" && (context.original === "shared" || regionHasRendition);
-  if (context.isPrefetch || isForgotten) return "uncompared-fill";
+  const regionSharesOriginal = context.original === "shared";
+  const isForgotten = status === "unknown" && (regionSharesOriginal || regionHasRendition);
+  // A prefetch has no visitor who could scout.
+  if (context.isPrefetch || isForgotten) return "fill-if-200";
 
   return status === "private" ? status : NEEDS_SCOUT;
 }

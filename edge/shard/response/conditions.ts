@@ -21,8 +21,10 @@ export function underConditions(
   const conditions = whole.context.tier === "shard" ? whole.headers : conditionsForOrigin(whole.headers);
   const verdict = evaluateUnstored(conditions, response, sent);
   if (verdict === "proceed") return response;
-  if (content === undefined) discard(response.body);
-  else void drain(response.body);
+  const needsDigest = content !== undefined;
+  if (needsDigest) void drain(response.body);
+  else discard(response.body);
+  // The result depends on this client's conditions, so no other request may get it.
   const bodiless = { body: NO_BODY, meta: { ...response.meta, personal: true } } as const;
   if (verdict === "precondition-failed") return { ...bodiless, status: 412, headers: new HeadersList() };
   return { ...bodiless, status: 304, headers: notModifiedHeaders(response.headers) };
