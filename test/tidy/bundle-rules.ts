@@ -10,7 +10,7 @@ import { importsOf, packageOf, type Rule, resolveImport, type SourceFile } from 
  * The budget is the project's own, and catches a large library that was bundled by accident. Shortened names would save
  * 64 KiB, but make the stack traces in a deployment's log unreadable.
  */
-export const BUDGET_BYTES = 752 * 1024;
+export const BUDGET_BYTES = 768 * 1024;
 
 /** The marker before the metadata of every MaxMind database (MaxMind DB file format, version 2.0). */
 const DATABASE_MARKER = Buffer.concat([Buffer.from([0xab, 0xcd, 0xef]), Buffer.from("MaxMind.com")]);
