@@ -60,7 +60,8 @@ test("a cache that fits shows its fill, and a purge or a POST is no eviction", a
   expect((await cdn.api("/v1/purges", { tags: ["files"], wait: "complete" })).status).toBeLessThan(300);
   await visitFiles(4);
   await cdn.visit("/0.jpg", undefined, { method: "POST" });
-  await visitFiles(5);
+  // That file is not requested again: a POST may also clear it a moment after its response.
+  await visitFiles(5, 1);
   await expect.poll(async () => (await report()).entries, POLL).toBe(5);
   const { memory, disk } = await report();
   expect([memory, disk]).toMatchObject([NONE, NONE]);
