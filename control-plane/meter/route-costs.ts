@@ -4,7 +4,7 @@
 // **Decided: the cost is not computed from past requests.** Those lack background fetches, and repeat one fetch's time
 // for each visitor who shared it.
 
-import { type Measurements, parseSeriesKey } from "../../config/runtime/metrics/counters.ts";
+import { type Measurements, parseSeriesKey, type SeriesKey } from "../../config/runtime/metrics/counters.ts";
 import { MOST_ROUTES } from "../../config/schema/schema.ts";
 
 /** One route's cost. `fills` and `timeouts` are parts of `fetches`. */
@@ -17,6 +17,9 @@ export interface RouteCost {
 }
 
 const NO_COST = { fetches: 0, fills: 0, timeouts: 0, seconds: 0 } as const;
+
+/** Whether a series is one of those that `routeCostsIn` reads. */
+export const isRouteCost = (key: SeriesKey): boolean => key.startsWith("meridian_route_fetch");
 
 /** The costs in a batch of counts, one for each series. */
 export function routeCostsIn({ counters }: Pick<Measurements, "counters">): RouteCost[] {

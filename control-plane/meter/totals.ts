@@ -9,6 +9,7 @@ import {
   seriesKey,
 } from "../../config/runtime/metrics/counters.ts";
 import { metricOf, TIME_BUCKETS } from "../../config/runtime/metrics/metric-catalogue.ts";
+import { isRouteCost } from "./route-costs.ts";
 
 /**
  * The maximum number of metric series in one meter: as many as fit into one stored value of 2 MB, with room to spare.
@@ -29,17 +30,27 @@ export const emptyTotals = (): Totals => ({ counters: {}, distributions: {}, gau
 
 /**
  * Adds `deltas` to `totals`, in place. It drops and counts series of an unknown name or kind (a newer script may push
- * to an older meter), values that are not finite, and series beyond `max`.
+ * to an older meter), values that are not finite, and series beyond `max`. The routes' costs give way to other series,
+ * which canaries and alerts need.
  */
 export function addTo(totals: Totals, deltas: Measurements, max: number = METER_SERIES): void {
   let series = seriesIn(totals);
   let dropped = 0;
+  const costs = Object.keys(totals.counters).filter(isRouteCost);
+  const makeRoom = (): void => {
+    for (const key of costs.splice(0, series - max + 1)) {
+      delete totals.counters[key];
+      series -= 1;
+    }
+  };
   // Keys are foreign input, so inherited properties must not match.
   const admits = (map: object, key: SeriesKey, kind: "counter" | "histogram" | "gauge"): boolean => {
     if (Object.hasOwn(map, key)) return true;
     const name = parseSeriesKey(key)?.name;
-    if (name === undefined || metricOf(name).kind !== kind || series >= max) return false;
+    if (name === undefined || metricOf(name).kind !== kind) return false;
     if (kind === "histogram" && Object.keys(map).length >= max * HISTOGRAM_SHARE) return false;
+    if (series >= max && !isRouteCost(key)) makeRoom();
+    if (series >= max) return false;
     series += 1;
     return true;
   };
