@@ -154,6 +154,21 @@ describe("after a restart", () => {
       await written(world, "/a", "one", BRIEF);
       expect(await confirmed(world, Array(12).fill(14_000))).toBe(3);
     });
+
+    test("many confirmed pages don't keep a new page off the disk", async () => {
+      const world = new ShardWorld();
+      const paths = Array.from({ length: 2 * DISK_CACHE_FIRST_WRITE_BURST }, (_, index) => `/brief/${index}`);
+      for (const path of paths) await written(world, path, "one", BRIEF);
+      world.diskCache.write();
+      await world.pass(1_000_000);
+      const before = world.diskCache.counts.written;
+      for (const path of paths) await fetchWith(world, path, BRIEF, "", { status: 304 });
+      await fetched(world, "/new", "new");
+      await world.settle();
+      world.diskCache.write();
+      expect(await stored(restarted(world), "/new")).toBe("new");
+      expect(world.diskCache.counts.written - before).toBe(DISK_CACHE_FIRST_WRITE_BURST + 1);
+    });
   });
 
   test.each([
