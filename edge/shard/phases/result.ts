@@ -70,6 +70,9 @@ function handleStored(state: RequestState, phase: Arrived, result: StoredResult)
   }
   // If the next tier returns a shared response for a whole request, that tier has already checked the visitor.
   const sharing = isLeader && flight.isWhole ? undefined : reuseCheck.decide(shardRequest, result.entry);
+  // The next tier may share what this shard does not, as during a deployment. Each scout then serves only its leader, so
+  // the wait must count, or a crowd would be served one by one.
+  if (sharing?.kind === "scout" && waitedForScout(phase.joined)) return state.lookAfter("scout", round);
   if (sharing !== undefined && sharing.kind !== "stored") return missAgain(state, round, sharing);
   if (result.isUnconfirmed && !isLeader) return state.lookAfter("fill", round);
   // Under `forward: "all"`, a fill has its leader's headers, by which the origin may have chosen the response.

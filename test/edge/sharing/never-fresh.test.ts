@@ -87,3 +87,28 @@ test.each<[string, object, keyof typeof TYPES]>([
   const get = await site(routes, "no-cache", ending);
   expect(await get({ address: BANNED })).toBe("banned");
 });
+
+test("a crowd does not wait in single file behind a shield of 0.29, which shares by stale-if-error", async () => {
+  const cdn = new TwoTiers({}, () => ({
+    headers: { "content-type": TYPES.html, "cache-control": "max-age=600", etag: '"1"' },
+    body: "page",
+  }));
+  for (const _ of ["scout", "fill"]) await cdn.get("/news", GUEST);
+  cdn.moveToColdRegion();
+  const { upstream } = cdn.shard;
+  const waiting: (() => void)[] = [];
+  cdn.shard.upstream = async (request) => {
+    await new Promise<void>((resolve) => waiting.push(resolve));
+    const response = await upstream(request);
+    response.headers.set("cache-control", "max-age=0, stale-if-error=600");
+    return response;
+  };
+  const crowd = Promise.all(Array.from({ length: 20 }, () => cdn.get("/news", GUEST)));
+  const inEachTurn: number[] = [];
+  for (await cdn.pass(100); waiting.length > 0; await cdn.pass(100)) {
+    inEachTurn.push(waiting.length);
+    for (const release of waiting.splice(0)) release();
+  }
+  expect((await crowd).map(({ text }) => text)).toEqual(Array(20).fill("page"));
+  expect(inEachTurn).toEqual([1, 1, 1, 17]);
+});
