@@ -51,6 +51,7 @@ export function addTo(totals: Totals, deltas: Measurements, max: number = METER_
     if (kind === "histogram" && Object.keys(map).length >= max * HISTOGRAM_SHARE) return false;
     if (series >= max && !isRouteCost(key)) makeRoom();
     if (series >= max) return false;
+    if (isRouteCost(key)) costs.push(key);
     series += 1;
     return true;
   };
