@@ -5,7 +5,7 @@
 // of that model at the same rate (visits.ts). The other hits are, as far as there are such, for objects that were first
 // requested a moment before. Such a request is usually the fill, and writes a row, so it costs more than a real hit. Half
 // of the misses are for new pages, and the others for new static files. Disks are full, so each written row also deletes
-// one, and both are billed. Purges, large objects and slow clients are left out.
+// one, and both are billed. Purges, revalidations, large objects and slow clients are left out.
 
 import { writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
