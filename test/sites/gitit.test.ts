@@ -1,7 +1,7 @@
 // Gitit, a wiki that sends no lifetimes and cannot purge. Its owner answers the two questions of `init`, and does
 // nothing else.
 
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -59,17 +59,29 @@ async function visit(path: string, headers = {}) {
   return send(cdn.url + path, headers);
 }
 
+/**
+ * Removes the menu's link to a random page, so that `init` writes the same settings in every run. The link redirects.
+ * If its target repeats by chance, `init` mistakes it for a language redirect, and sets `variantHeaders`.
+ */
+async function removeRandomLink(folder: string): Promise<void> {
+  const menu = await readFile("/usr/share/gitit/data/templates/sitenav.st", "utf8");
+  await mkdir(join(folder, "templates"));
+  await writeFile(join(folder, "templates/sitenav.st"), menu.replace(/^.*\/_random.*\n/m, ""));
+}
+
 beforeAll(async () => {
   await requirePackages(["gitit", "git"]);
   const folder = await mkdtemp(join(tmpdir(), "meridian-gitit-"));
   const settings = `address: 127.0.0.1\nport: ${ports.site}\nuse-feed: yes\nfeed-refresh-time: 0\n`;
   await writeFile(join(folder, "wiki.conf"), settings);
+  await removeRandomLink(folder);
   const env = { GIT_COMMITTER_NAME: "Wiki", GIT_COMMITTER_EMAIL: "wiki@example.com", LANG: "C.UTF-8" };
   const wiki = await serve(ports.site, "gitit", ["-f", "wiki.conf"], { cwd: folder, env });
   const account = { username: "ann", email: "ann@example.com", password: "secret-1", password2: "secret-1" };
   const registered = await send(`${direct}/_register`, {}, { ...account, register: "Register" });
   [login] = `${registered.headers["set-cookie"]}`.split(";");
   for (const page of PAGES) await save(direct, page, `About ${page}`);
+  expect((await send(direct)).text).not.toContain("/_random");
   return () => wiki.stop().finally(() => rm(folder, { recursive: true, force: true }));
 });
 beforeAll(async () => {
